@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -11,15 +12,11 @@ namespace HotStuff.Client;
 /// </summary>
 public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
 {
-    private static readonly ClientId Client = new(1);
-
-    private readonly Lock _lock = new();
-    private readonly IStateMachine _stateMachine;
-    private readonly ProtocolLimits _limits;
+    private readonly InMemoryChain _chain;
+    private readonly ClientId _session;
+    private readonly ClientGrant? _grant;
     private readonly ClientTable _clients;
     private Task _delivered = Task.CompletedTask;
-    private readonly TimeProvider _clock;
-    private DateTimeOffset _time;
     private long _executed;
     private bool _isClosed;
 
@@ -31,12 +28,20 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     public InMemoryClient(IStateMachine stateMachine, ProtocolLimits? limits = null, TimeProvider? clock = null)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        _limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false, BatchDigests = false };
-        if (_limits.Problem() is { } problem)
+        limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false, BatchDigests = false };
+        if (limits.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));
-        _stateMachine = stateMachine;
-        _clock = clock ?? TimeProvider.System;
-        _clients = new ClientTable(_limits);
+        _chain = new InMemoryChain(stateMachine, limits, clock ?? TimeProvider.System);
+        _session = _chain.NextSession();
+        _clients = _chain.Open(_session, grant: null);
+    }
+
+    private InMemoryClient(InMemoryChain chain, ClientGrant grant)
+    {
+        _chain = chain;
+        _grant = grant;
+        _session = chain.NextSession();
+        _clients = chain.Open(_session, grant);
     }
 
     /// <summary>
@@ -46,14 +51,14 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     /// <exception cref="ArgumentOutOfRangeException">The value is lower than before, or above the state machine's latest.</exception>
     public int Version
     {
-        get;
+        get => _chain.Version;
         set
         {
-            ArgumentOutOfRangeException.ThrowIfLessThan(value, field);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, _stateMachine.LatestVersion);
-            field = value;
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, _chain.Version);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, _chain.Machine.LatestVersion);
+            _chain.Version = value;
         }
-    } = 1;
+    }
 
     /// <summary>
     /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, by default the latest. Set it to 1 before the first command to
@@ -62,39 +67,52 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
     public int TypedFormat
     {
-        get;
+        get => _chain.TypedFormat;
         set
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(value, 1);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(value, ProtocolLimits.LatestTypedFormat);
-            field = value;
+            _chain.TypedFormat = value;
         }
-    } = ProtocolLimits.LatestTypedFormat;
+    }
 
-    int IKnownEpochs.MaxCommandBytesEver => _limits.MaxCommandBytes;
+    int IKnownEpochs.MaxCommandBytesEver => _chain.Limits.MaxCommandBytes;
 
-    internal TimeProvider Clock => _clock;
+    internal TimeProvider Clock => _chain.Clock;
 
-    internal Exception? LastFailure => (_stateMachine as IExplainedMachine)?.LastFailure;
+    internal Exception? LastFailure => (_chain.Machine as IExplainedMachine)?.LastFailure;
 
     /// <inheritdoc/>
     public ClientStatistics Statistics
     {
         get
         {
-            lock (_lock)
+            lock (_chain.Lock)
                 return new ClientStatistics(_isClosed ? 0 : 1, _executed, 0, _executed, 0, 0, 0, 0, 0);
         }
+    }
+
+    /// <summary>
+    /// Returns another client of the same chain, which has a grant. Its rights, scope and expiry apply as on a chain with authorities, but
+    /// its signature is not checked. The test kit has an overload that creates the grant.
+    /// </summary>
+    /// <remarks>A client from the constructor has no grant and may do everything, as on a chain without authorities.</remarks>
+    public InMemoryClient As(ClientGrant grant)
+    {
+        ArgumentNullException.ThrowIfNull(grant);
+        lock (_chain.Lock)
+            return new InMemoryClient(_chain, grant);
     }
 
     /// <inheritdoc/>
     /// <remarks>State machine exceptions, which would stop real replicas, propagate unchanged.</remarks>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-        new(Run(() => Execute(command), cancellationToken));
+        new(Run(() => Allowed(Execute(command)), cancellationToken));
 
     /// <inheritdoc/>
-    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-        Run(() => Execute(command) is { Status: CommandStatus.Executed } result ? result : throw Failures.Forgotten(), cancellationToken);
+    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) => Run(
+        () => Allowed(Execute(command)) is { Status: CommandStatus.Executed } result ? result : throw Failures.Forgotten(),
+        cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask SubmitManyAsync(
@@ -110,7 +128,8 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
                 for (var i = 0; i < outcomes.Length; i++)
                 {
                     var result = Execute(commands.Span[i]);
-                    outcomes[i] = new CommandOutcome(result.Sequence, tag, i, result.Status, result.Result, ClientFailure.None);
+                    var failure = result.Status == CommandStatus.Denied ? ClientFailure.Denied : ClientFailure.None;
+                    outcomes[i] = new CommandOutcome(result.Sequence, tag, i, result.Status, result.Result, failure);
                 }
 
                 // Deliver asynchronously, because a sink that submits more commands would otherwise recurse forever.
@@ -126,24 +145,27 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         QueryAsync(query, Height.Genesis, cancellationToken);
 
     /// <inheritdoc/>
-    /// <remarks>A future height fails at once with <see cref="ClientFailure.TimedOut"/>, since only this client adds blocks.</remarks>
+    /// <remarks>A future height fails at once with <see cref="ClientFailure.TimedOut"/>, instead of waiting for a block.</remarks>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => Run(
         () =>
         {
-            if (atLeast.Number > _executed)
+            if (atLeast.Number > _chain.Height)
                 throw new HotStuffClientException(
-                    ClientFailure.TimedOut, $"the height is {_executed} and has not reached {atLeast.Number} yet");
+                    ClientFailure.TimedOut, $"the height is {_chain.Height} and has not reached {atLeast.Number} yet");
             var answer = new ArrayBufferWriter<byte>();
+            string? denial;
             try
             {
-                _stateMachine.Query(query.Span, answer);
+                denial = _chain.Query(_grant, query.Span, answer);
             }
             catch (Exception exception)
             {
                 throw new HotStuffClientException(ClientFailure.QueryFailed, $"the state machine threw: {exception.Message}", exception);
             }
 
-            return new QueryResult(answer.WrittenMemory, new Height(_executed));
+            return denial is null
+                ? new QueryResult(answer.WrittenMemory, new Height(_chain.Height))
+                : throw Failures.Denied(Encoding.UTF8.GetBytes(denial));
         },
         cancellationToken);
 
@@ -156,13 +178,13 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
             new NodeStatus
             {
                 Replica = default,
-                View = new View(_executed),
+                View = new View(_chain.Height),
                 Leader = default,
-                Committed = new Height(_executed),
-                Executed = new Height(_executed),
-                CommandsExecuted = _executed,
-                Blocks = _executed,
-                StateDigest = includeDigest ? _stateMachine.Digest() : null,
+                Committed = new Height(_chain.Height),
+                Executed = new Height(_chain.Height),
+                CommandsExecuted = _chain.Height,
+                Blocks = _chain.Height,
+                StateDigest = includeDigest ? _chain.Machine.Digest() : null,
             },
         ],
         cancellationToken);
@@ -170,37 +192,29 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     /// <summary>Ends the session: later calls fail with <see cref="ClientFailure.Closed"/>.</summary>
     public ValueTask DisposeAsync()
     {
-        lock (_lock)
+        lock (_chain.Lock)
         {
             _isClosed = true;
             return new(_delivered);
         }
     }
 
+    private static CommandResult Allowed(CommandResult result) =>
+        result.Status == CommandStatus.Denied ? throw Failures.Denied(result.Result.Span) : result;
+
     private CommandResult Execute(ReadOnlyMemory<byte> command)
     {
         RequireRoom(command);
-        var segment = CommandSegment.Create(Client, ++_executed, [command]);
-        var now = _clock.GetUtcNow();
-        _time = now > _time ? now : _time;
-        var block = new BlockId(Digest.Of(BitConverter.GetBytes(_executed)));
-        var context = new CommandContext
-        {
-            Block = block,
-            Height = new Height(_executed),
-            Time = _time,
-            Version = Version,
-            TypedFormat = TypedFormat,
-        };
-        var results = _clients.Execute(segment, _stateMachine, context).GetEnumerator();
+        var segment = CommandSegment.Create(_session, ++_executed, [command]);
+        var results = _clients.Execute(segment, _chain.Machine, _chain.NextBlock()).GetEnumerator();
         results.MoveNext();
         return results.Current;
     }
 
     private void RequireRoom(ReadOnlyMemory<byte> command)
     {
-        if (command.Length > _limits.MaxCommandBytes)
-            throw Failures.TooLarge(command.Length, _limits.MaxCommandBytes);
+        if (command.Length > _chain.Limits.MaxCommandBytes)
+            throw Failures.TooLarge(command.Length, _chain.Limits.MaxCommandBytes);
     }
 
     /// <summary>Returns exceptions in the task, as the real client does.</summary>
@@ -210,7 +224,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
             return Task.FromCanceled<T>(cancellationToken);
         try
         {
-            lock (_lock)
+            lock (_chain.Lock)
             {
                 if (_isClosed)
                     throw new HotStuffClientException(ClientFailure.Closed, "the client was disposed");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -23,6 +24,12 @@ public sealed record TestClusterOptions
     public int TypedFormat { get; init; } = ProtocolLimits.LatestTypedFormat;
 
     /// <summary>
+    /// The names of the chain's <see cref="TestAuthorities"/>, for <see cref="TestCluster.As"/>. By default there are none, and clients
+    /// need no grant.
+    /// </summary>
+    public IReadOnlyList<string> Authorities { get; init; } = [];
+
+    /// <summary>
     /// Adds services, loggers or settings to a replica's host. Called with the replica's index each time the replica starts.
     /// </summary>
     public Action<int, HostApplicationBuilder>? Configure { get; init; }
@@ -35,6 +42,9 @@ public sealed record TestClusterOptions
 /// <remarks>Replicas log errors to the console. A wait that fails throws a <see cref="TestKitException"/> with the reason.</remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
+    // Grants the hosts and the cluster itself the empty command that runs timers and starts versions.
+    private const string OwnAuthority = "hotstuff/test-cluster";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
@@ -42,6 +52,8 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly TestPorts _ports;
     private readonly Genesis _genesis;
     private readonly ReconnectingClient _client;
+    private readonly ReconnectingClient _ticker;
+    private readonly ConcurrentQueue<(ReconnectingClient Client, ClientCredentials Credentials)> _callers = [];
     private readonly IHost?[] _hosts;
     private readonly Type[] _machines;
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-test-").FullName;
@@ -50,19 +62,27 @@ public sealed class TestCluster : IAsyncDisposable
     {
         (_options, _ports) = (options, TestPorts.Reserve(options.Replicas));
         (_hosts, _machines) = (new IHost?[options.Replicas], [.. Enumerable.Repeat(machine, options.Replicas)]);
-        var limits = options.Limits with { TypedFormat = options.TypedFormat };
+        List<string> owners = [.. options.Limits.Authorities?.Keys ?? [], .. options.Authorities.Select(TestAuthorities.OwnerOf)];
+        var limits = options.Limits with
+        {
+            TypedFormat = options.TypedFormat,
+            Authorities = owners.Count == 0 ? null : new ClientAuthorities([.. owners, TestAuthorities.OwnerOf(OwnAuthority)]),
+        };
         (_genesis, var keys) = KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
         _genesis.Save(GenesisFile);
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);
         _client = new ReconnectingClient(new ClientOptions { Genesis = _genesis });
+        _ticker = owners.Count == 0 ? _client : Connect(HostFiles, OwnAuthority, "host", ClientRights.None, scope: "", expiry: null);
     }
 
     /// <summary>The genesis file, for additional clients.</summary>
     public string GenesisFile => Path.Combine(_directory, "genesis.json");
 
-    /// <summary>A client, which the cluster disposes.</summary>
+    /// <summary>A client without a grant, which the cluster disposes. On a chain with authorities, use <see cref="As"/>.</summary>
     public IHotStuffClient Client => _client;
+
+    private string HostFiles => Path.Combine(_directory, "host");
 
     private IEnumerable<(int Index, ReplicaService Service)> Running =>
         _hosts.Index().Where(host => host.Item is not null)
@@ -89,6 +109,22 @@ public sealed class TestCluster : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Returns a new client with a new key and a grant. The cluster disposes it.</summary>
+    /// <param name="authority">One of <see cref="TestClusterOptions.Authorities"/>.</param>
+    /// <param name="name">The client's name.</param>
+    /// <param name="rights">The client's rights; by default read and write.</param>
+    /// <param name="scope">The grant's scope.</param>
+    /// <param name="expiry">The end of the grant; by default never.</param>
+    /// <exception cref="ArgumentException">The options do not list the authority.</exception>
+    public IHotStuffClient As(
+        string authority,
+        string name = "client",
+        ClientRights rights = TestAuthorities.ReadAndWrite,
+        string scope = "",
+        DateTimeOffset? expiry = null) => _options.Authorities.Contains(authority, StringComparer.Ordinal)
+        ? Connect(Path.Combine(_directory, $"client-{Guid.NewGuid():N}"), authority, name, rights, scope, expiry)
+        : throw new ArgumentException($"Add '{authority}' to {nameof(TestClusterOptions)}.Authorities.", nameof(authority));
 
     /// <summary>A replica's data directory, for a <see cref="Rehearsal"/> while the replica is down.</summary>
     public string DataDirectoryOf(int replica) => Path.Combine(_directory, $"data-{replica}");
@@ -143,7 +179,7 @@ public sealed class TestCluster : IAsyncDisposable
                 + string.Join("; ", answers.Select(one => $"{one.Replica} {one.Problem ?? "agrees"}"));
         });
         if (_machines.All(machine => machine.IsAssignableTo(typeof(TypedStateMachine))))
-            await new TypedClient(_client).TickAsync();
+            await new TypedClient(_ticker).TickAsync();
     }
 
     /// <summary>Waits until all replicas that were not killed have the same state. Stop submitting commands first.</summary>
@@ -164,6 +200,12 @@ public sealed class TestCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
+        while (_callers.TryDequeue(out var caller))
+        {
+            await caller.Client.DisposeAsync();
+            caller.Credentials.Dispose();
+        }
+
         await Task.WhenAll(Enumerable.Range(0, _hosts.Length).Select(replica => KillAsync(replica)));
         _ports.Dispose();
         if (Directory.Exists(_directory))
@@ -171,6 +213,22 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     private string KeyFileOf(int replica) => Path.Combine(_directory, $"replica-{replica}.key");
+
+    /// <summary>Writes a key and its grant to two files that start with the given path, and returns their client.</summary>
+    private ReconnectingClient Connect(
+        string files, string authority, string name, ClientRights rights, string scope, DateTimeOffset? expiry)
+    {
+        using (var key = ClientKey.Create($"{files}.key"))
+        {
+            var grant = TestAuthorities.Grant(_genesis.ChainId, authority, key.PublicKey.Span, name, rights, scope, expiry);
+            GrantFile.Save($"{files}.grant", grant);
+        }
+
+        var credentials = ClientCredentials.Load($"{files}.key", $"{files}.grant");
+        var client = new ReconnectingClient(new ClientOptions { Genesis = _genesis, Credentials = credentials });
+        _callers.Enqueue((client, credentials));
+        return client;
+    }
 
     private async Task LaunchAsync(int replica)
     {
@@ -184,6 +242,12 @@ public sealed class TestCluster : IAsyncDisposable
             options.Settings["http.enabled"] = options.Settings["commands.enabled"] = options.Settings["ops.enabled"] = "off";
             options.Settings["durability"] = "os";
         });
+        if (_genesis.Limits.Authorities is not null)
+        {
+            builder.Configuration["HotStuffClient:ClientKeyFile"] = $"{HostFiles}.key";
+            builder.Configuration["HotStuffClient:GrantFile"] = $"{HostFiles}.grant";
+        }
+
         if (_machines[replica].IsAssignableTo(typeof(TypedStateMachine)))
             builder.Services.AddTicker();
         _options.Configure?.Invoke(replica, builder);

@@ -1,0 +1,72 @@
+using System.Buffers;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Client;
+
+/// <summary>The state that an <see cref="InMemoryClient"/> shares with the clients of its <see cref="InMemoryClient.As"/>.</summary>
+/// <remarks>Callers hold <see cref="Lock"/>.</remarks>
+internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits, TimeProvider clock)
+{
+    private ClientAccess? _access;
+    private DateTimeOffset _time;
+    private ulong _sessions;
+
+    public Lock Lock { get; } = new();
+
+    public IStateMachine Machine => machine;
+
+    public ProtocolLimits Limits => limits;
+
+    public TimeProvider Clock => clock;
+
+    public long Height { get; private set; }
+
+    public int Version { get; set; } = 1;
+
+    public int TypedFormat { get; set; } = ProtocolLimits.LatestTypedFormat;
+
+    private bool SeparatesAuthorities => (limits with { TypedFormat = TypedFormat }).Format.SeparatesAuthorities;
+
+    private DateTimeOffset Now => clock.GetUtcNow() is var now && now > _time ? now : _time;
+
+    public ClientId NextSession() => new(++_sessions);
+
+    /// <summary>Creates the table of one client, and accepts the authority of its grant.</summary>
+    public ClientTable Open(ClientId client, ClientGrant? grant)
+    {
+        if (grant is null)
+            return new ClientTable(limits);
+        var authorities = new ClientAuthorities([.. _access?.Authorities.Keys ?? [], grant.Owner]);
+        _access ??= new ClientAccess(default, (_, _, _) => false) { Authorities = authorities };
+        _access.Authorities = authorities;
+        var table = new ClientTable(limits with { Authorities = null }, _access);
+        table.Admit(client, grant);
+        return table;
+    }
+
+    /// <summary>Adds a block, and returns the context of its command.</summary>
+    public CommandContext NextBlock()
+    {
+        Height++;
+        _time = Now;
+        _access?.IsSeparated = SeparatesAuthorities;
+        return new CommandContext
+        {
+            Block = new BlockId(Digest.Of(BitConverter.GetBytes(Height))),
+            Height = new Height(Height),
+            Time = _time,
+            Version = Version,
+            TypedFormat = TypedFormat,
+        };
+    }
+
+    /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
+    public string? Query(ClientGrant? grant, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    {
+        if (grant is not null && _access!.WhyNotQuery(grant, Now, machine, query) is { } denial)
+            return denial;
+        machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = SeparatesAuthorities }, query, result);
+        return null;
+    }
+}
