@@ -1,5 +1,5 @@
 // Checks a receipt or a proof of a value of a HotStuff.Akka chain, with nothing but node and the genesis file:
-//   node verify.mjs receipt.json genesis.json
+//   node verify.mjs receipt.json genesis.json [kv|typed|other]
 // docs/cryptography.md, "Receipts" and "Proofs of values", describes the files and what is signed.
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -115,13 +115,65 @@ function requireSigners(epoch, proof, statementOf) {
   require(replicas.size > mostFaulty(epoch), `${replicas.size} replicas signed; ${mostFaulty(epoch) + 1} are needed`);
 }
 
-function checkCommand(chain, epoch, proof) {
+// A client's bytes in full and in ASCII, so that no separator, look-alike letter or run of spaces can imitate something else.
+const exact = (string, escape) => string.replace(/  /g, ` ${escape(' ')}`).replace(/[^ -~]/g, escape);
+const code = (letter, digits) => letter.charCodeAt(0).toString(16).padStart(digits, '0');
+const word = value => {
+  const letters = value.toString('latin1');
+  return /^[\w./:@+-]+$/.test(letters) ? letters : `"${exact(letters.replace(/["\\]/g, '\\$&'), letter => `\\x${code(letter, 2)}`)}"`;
+};
+const utf8 = value => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(value);
+
+// Throws unless the bytes are JSON. It keeps the tokens as they are, because JSON.parse rounds large numbers.
+function json(value) {
+  const source = utf8(value);
+  JSON.parse(source);
+  return exact(source.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1'), letter => `\\u${code(letter, 4)}`);
+}
+
+const failures = {
+  1: 'refused', 2: 'not understood', 3: 'failed', 4: 'too late', 5: 'request id reused', 6: 'denied', 7: 'deadline out of range',
+  12: 'no room for the response',
+};
+
+// Throws unless the bytes are a request and a result of a typed service (docs/typed-format.md).
+function readTyped(command, stored) {
+  const isCommand = command[0] === 1 || command[0] === 2;
+  const call = command.subarray(isCommand ? 25 : 1);
+  const result = isCommand && stored[0] === 11 ? stored.subarray(1) : stored;
+  require((isCommand || command[0] === 3) && call.length > call[0] && (result[0] === 0 || result[0] in failures), 'not typed');
+  const name = Buffer.from(utf8(call.subarray(1, 1 + call[0])));
+  const reason = result[0] === 4 || result[0] === 7 || result.length === 1 ? '' : ` ${word(result.subarray(1))}`;
+  return [
+    ['assuming', 'the chain runs a typed service'],
+    ['command', `${word(name)} ${json(call.subarray(1 + call[0]))}`],
+    ['result', result[0] === 0 ? json(result.subarray(isCommand ? 1 : 9)) : `NO EFFECT: ${failures[result[0]]}${reason}`],
+    ['request', isCommand ? `${command.toString('hex', 1, 17)} (a retry has the same id, and does not run again)` : 'a query'],
+  ];
+}
+
+// A receipt does not name the state machine. A typed refusal or failure can have the bytes of a get or delete of the key-value store.
+function describe(command, result, machine) {
+  const isNotFound = result.length === 1 && result[0] === 3;
+  const fitsStore = command[0] === 1 && (result[0] === 1 || isNotFound) || command[0] === 3 && isNotFound;
+  try {
+    const lines = machine === undefined || machine === 'typed' ? readTyped(command, result) : [];
+    return fitsStore && machine === undefined
+      ? [['shown as', 'bytes, because they fit both the key-value store and a typed service; choose with the argument kv or typed']]
+      : lines;
+  } catch {
+    return [];
+  }
+}
+
+function checkCommand(chain, epoch, proof, machine) {
   const [command, result] = [hex(proof.command), hex(proof.result)];
   const receipt = sha256(int(proof.sequence, 8), int(1, 4), int(proof.height, 8), sha256(varint(command.length), command),
     Buffer.of(0), varint(result.length), result);
   requireSigners(epoch, proof, ({ replica, before, after }) => [tag('hotstuff/reply/2'), chain, int(proof.epoch, 8), int(replica, 4),
     hex(proof.client), sha256(...before.map(hex), receipt, ...after.map(hex))]);
-  return `command ${proof.command} was executed at height ${proof.height} with result ${proof.result}`;
+  return `command ${proof.command} was executed at height ${proof.height} with result ${proof.result}`
+    + describe(command, result, machine).map(([what, line]) => `\n  ${what.padEnd(11)}${line}`).join('');
 }
 
 // The key's entry must hash to the signed Merkle root. If the key has no value, its neighbouring entries prove that.
@@ -168,6 +220,8 @@ function checkSignedValue(chain, epoch, proof) {
 
 try {
   const [proof, genesis] = process.argv.slice(2, 4).map(file => JSON.parse(readFileSync(file, 'utf8')));
+  const machine = process.argv[4];
+  require([undefined, 'kv', 'typed', 'other'].includes(machine), 'the state machine must be kv, typed or other');
   const chain = chainIdOf(genesis);
   const value = proof.entries === undefined ? [checkSignedValue, signedValueShape] : [checkValue, valueShape];
   const [check, hasShape] = { command: [checkCommand, receiptShape], value }[proof.proves] ?? [];
@@ -176,7 +230,7 @@ try {
   require(proof.chainId === chain.toString('hex'), 'it belongs to a different chain than the genesis file');
   require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
   const epoch = proof.handovers.reduce((known, handover, number) => follow(chain, known, number, hex(handover)), genesis);
-  console.log(`proven: ${check(chain, epoch, proof)}`);
+  console.log(`proven: ${check(chain, epoch, proof, machine)}`);
 } catch (error) {
   console.error(`not proven: ${error.message}`);
   process.exitCode = 1;

@@ -52,24 +52,25 @@ public sealed class TypedClient
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The command may still run until its deadline.</param>
     public async Task<TAnswer> SendAsync<TAnswer>(
-        ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(command);
-        var now = _clock.GetUtcNow();
-        var isNamed = !string.IsNullOrEmpty(request);
-        var bytes = Envelope.Command(
-            isNamed ? RequestKind.NamedCommand : RequestKind.Command,
-            // With ascending ids, only a few pages of an incremental snapshot change.
-            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : Guid.CreateVersion7(now).ToByteArray(bigEndian: true),
-            _submitter.DeadlineAfter(now, Patience),
-            CallOf(command));
-        var answer = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, cancellationToken);
-        return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span);
-    }
+        ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default) =>
+        (await SubmitCommandAsync(command, request, withReceipt: false, cancellationToken)).Answer;
 
     /// <inheritdoc cref="SendAsync{TAnswer}"/>
     public Task SendAsync(ICommand command, string? request = null, CancellationToken cancellationToken = default) =>
         SendAsync<Nothing>(command, request, cancellationToken);
+
+    /// <summary>Sends a command like <see cref="SendAsync{TAnswer}"/>, and also returns a receipt for a third party.</summary>
+    /// <remarks>
+    /// The request is not batched, so use receipts sparingly. An <see cref="InMemoryClient"/> has none, and fails with
+    /// <see cref="ClientFailure.NoProof"/>.
+    /// </remarks>
+    /// <inheritdoc cref="SendAsync{TAnswer}" path="/param"/>
+    public async Task<WithReceipt<TAnswer>> SendWithReceiptAsync<TAnswer>(
+        ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default)
+    {
+        var (answer, receipt) = await SubmitCommandAsync(command, request, withReceipt: true, cancellationToken);
+        return new WithReceipt<TAnswer>(answer, receipt!);
+    }
 
     /// <summary>
     /// Performs a linearizable read: the query is ordered like a command, and sees every command that completed before it.
@@ -81,11 +82,17 @@ public sealed class TypedClient
     public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
-        var answer = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, cancellationToken);
-        var body = Responses.BodyOf(answer, query, _client);
-        return body.Length < 8
-            ? throw Responses.NotTyped()
-            : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span));
+        var (answer, lastChange, _) = await SubmitQueryAsync(query, withReceipt: false, cancellationToken);
+        return (answer, lastChange);
+    }
+
+    /// <summary>Reads like <see cref="ReadAsync"/>, and also returns a receipt for a third party.</summary>
+    /// <inheritdoc cref="SendWithReceiptAsync" path="/remarks"/>
+    public async Task<WithReceipt<TAnswer>> ReadWithReceiptAsync<TAnswer>(
+        IQuery<TAnswer> query, CancellationToken cancellationToken = default)
+    {
+        var (answer, _, receipt) = await SubmitQueryAsync(query, withReceipt: true, cancellationToken);
+        return new WithReceipt<TAnswer>(answer, receipt!);
     }
 
     /// <summary>
@@ -125,7 +132,7 @@ public sealed class TypedClient
 
     /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
     public Task TickAsync(CancellationToken cancellationToken = default) =>
-        _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, cancellationToken);
+        _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
 
     private static async IAsyncEnumerable<Change> FollowAsync(
         Func<ChangeReader> open, [EnumeratorCancellation] CancellationToken cancellation)
@@ -139,6 +146,32 @@ public sealed class TypedClient
                 yield return change;
             }
         }
+    }
+
+    private async Task<(TAnswer Answer, Receipt? Receipt)> SubmitCommandAsync<TAnswer>(
+        ICommand<TAnswer> command, string? request, bool withReceipt, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        var now = _clock.GetUtcNow();
+        var isNamed = !string.IsNullOrEmpty(request);
+        var bytes = Envelope.Command(
+            isNamed ? RequestKind.NamedCommand : RequestKind.Command,
+            // With ascending ids, only a few pages of an incremental snapshot change.
+            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : Guid.CreateVersion7(now).ToByteArray(bigEndian: true),
+            _submitter.DeadlineAfter(now, Patience),
+            CallOf(command));
+        var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
+        return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span), receipt);
+    }
+
+    private async Task<(TAnswer Answer, long LastChange, Receipt? Receipt)> SubmitQueryAsync<TAnswer>(
+        IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
+    {
+        var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
+        var body = Responses.BodyOf(answer, query, _client);
+        return body.Length < 8
+            ? throw Responses.NotTyped()
+            : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
     }
 
     private byte[] BytesOf(object query)

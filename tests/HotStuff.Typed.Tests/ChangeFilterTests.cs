@@ -62,7 +62,7 @@ public sealed class ChangeFilterTests
     [Fact]
     public void The_example_in_the_manual_is_the_one_that_is_tested()
     {
-        string[] files = ["Support/Accounts.cs", "RightsTests.cs"];
+        string[] files = ["Support/Accounts.cs", "RightsTests.cs", "ReceiptTests.cs"];
         var source = files.SelectMany(file => Checkout.Read($"tests/HotStuff.Typed.Tests/{file}").Split('\n')).Select(line => line.Trim()).ToList();
 
         var shown = Checkout.Read("docs/rights.md").Split("```csharp").Skip(1).SelectMany(block => block.Split("```")[0].Split('\n')).ToList();

@@ -40,6 +40,7 @@ internal static class Problems
                 {
                     ClientFailure.CommandTooLarge => 413,
                     ClientFailure.Denied => 403,
+                    ClientFailure.NoProof => 501,
                     _ => 503,
                 },
                 failure),

@@ -9,16 +9,22 @@ namespace HotStuff.Typed;
 /// <summary>Digests that tell a retry from another command with the same request id.</summary>
 internal static class Fingerprint
 {
-    private const int Bytes = 16;
+    public const int ShortBytes = 16;
 
-    public static byte[] OfBytes(ReadOnlySpan<byte> call) => SHA256.HashData(call)[..Bytes];
+    /// <summary>
+    /// A client that finds two commands with one fingerprint gets a receipt for the second with the response of the first. So format 2
+    /// keeps the whole digest.
+    /// </summary>
+    public static byte[] OfBytes(ReadOnlySpan<byte> call) => SHA256.HashData(call);
+
+    public static byte[] InFormat1(ReadOnlySpan<byte> call) => OfBytes(call)[..ShortBytes];
 
     /// <summary>
     /// Equal for calls that differ only in escapes, in the order of members, dictionaries and sets, or in the trailing zeros of a decimal.
     /// It reads the JSON that was sent, because the record may have initializers that give each replica another value.
     /// </summary>
     public static byte[] OfMeaning(ReadOnlySpan<byte> call, JsonTypeInfo type) =>
-        OfBytes([.. Envelope.NameOf(call), .. Canonical(JsonElement.Parse(Envelope.JsonOf(call)), type)]);
+        OfBytes([call[0], .. Envelope.NameOf(call), .. Canonical(JsonElement.Parse(Envelope.JsonOf(call)), type)]);
 
     private static byte[] Canonical(JsonElement value, JsonTypeInfo? type)
     {

@@ -36,7 +36,10 @@ internal sealed class StoredResponses(EntryStore store)
     /// The key of a response in format 2. A generated id belongs to its command, so that nobody can claim it with another command.
     /// </summary>
     public static byte[] KeyOf(in Envelope command, Requester requester, byte[] fingerprint) =>
-        [0, (byte)OwnEntry.Response, .. command.Id, .. requester.IdScope, .. command.Kind == RequestKind.Command ? fingerprint : []];
+    [
+        0, (byte)OwnEntry.Response, .. command.Id, .. requester.IdScope,
+        .. fingerprint.AsSpan(0, command.Kind == RequestKind.Command ? Fingerprint.ShortBytes : 0),
+    ];
 
     /// <summary>The stored response, or <see cref="AnswerKind.RequestReused"/> if it belongs to another command; null if none.</summary>
     public byte[]? Find(byte[] key, ReadOnlySpan<byte> fingerprint)

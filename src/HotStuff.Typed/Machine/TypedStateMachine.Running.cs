@@ -157,7 +157,7 @@ public abstract partial class TypedStateMachine
     private byte[] RunOnceInFormat1(in Envelope command)
     {
         var key = StoredResponses.Format1KeyOf(command, Caller);
-        var fingerprint = Fingerprint.OfBytes(command.Body);
+        var fingerprint = Fingerprint.InFormat1(command.Body);
         if ((_responses.Find(key, fingerprint) ?? StoredResponses.CheckDeadline(command, _clock)) is { } known)
             return known;
         var answer = Run(command.Body, TryRead(command.Body, isQuery: false), ChangeCause.Client);
@@ -206,10 +206,10 @@ public abstract partial class TypedStateMachine
         if (_clock.Time > _clock.Format1ResponsesUntil)
             return null;
         var key = StoredResponses.Format1KeyOf(command, Caller);
-        var known = _responses.Find(key, Fingerprint.OfBytes(command.Body));
+        var known = _responses.Find(key, Fingerprint.InFormat1(command.Body));
         return known is [(byte)AnswerKind.RequestReused] && record is not null
             && TryEncode(() => Envelope.Call(record, RulesVersion)) is { } escaped
-            ? _responses.Find(key, Fingerprint.OfBytes(escaped))
+            ? _responses.Find(key, Fingerprint.InFormat1(escaped))
             : known;
     }
 

@@ -21,7 +21,8 @@ internal sealed class Submitter(IHotStuffClient client)
     public long DeadlineAfter(DateTimeOffset now, TimeSpan patience) =>
         Math.Max((now + patience).ToUnixTimeMilliseconds(), Volatile.Read(ref _chainTime) + (long)patience.TotalMilliseconds);
 
-    public async Task<ReadOnlyMemory<byte>> SubmitAsync(byte[] request, string name, TimeSpan patience, CancellationToken cancellation)
+    public async Task<(ReadOnlyMemory<byte> Answer, Receipt? Receipt)> SubmitAsync(
+        byte[] request, string name, TimeSpan patience, bool withReceipt, CancellationToken cancellation)
     {
         var start = TimeProvider.System.GetTimestamp();
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -34,8 +35,7 @@ internal sealed class Submitter(IHotStuffClient client)
             var isTransient = true;
             try
             {
-                var result = await client.SubmitAsync(request, bound.Token);
-                var answer = result.Status == CommandStatus.Executed ? result.Result : default;
+                var (status, answer, receipt) = await AttemptAsync(request, withReceipt, bound.Token);
                 // The chain's time has passed the deadline of all attempts, and has not yet made the replicas forget one that ran.
                 isUnsettled &= answer.Span is not [(byte)AnswerKind.TooLate, ..];
                 var left = patience - TimeProvider.System.GetElapsedTime(start);
@@ -45,8 +45,8 @@ internal sealed class Submitter(IHotStuffClient client)
                     continue;
                 }
 
-                if (FailureOf(result.Status, answer.Span, isUnsettled) is not { } found)
-                    return answer;
+                if (FailureOf(status, answer.Span, isUnsettled) is not { } found)
+                    return (answer, receipt);
                 failure = found;
                 isTransient = answer.Span is not [(byte)AnswerKind.NotStored or (byte)AnswerKind.NoRoom, ..];
             }
@@ -67,6 +67,26 @@ internal sealed class Submitter(IHotStuffClient client)
 
             await Task.Delay(pause, cancellation);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
+        }
+    }
+
+    private async ValueTask<(CommandStatus Status, ReadOnlyMemory<byte> Answer, Receipt? Receipt)> AttemptAsync(
+        byte[] request, bool withReceipt, CancellationToken cancellation)
+    {
+        if (!withReceipt)
+        {
+            var result = await client.SubmitAsync(request, cancellation);
+            return (result.Status, result.Status == CommandStatus.Executed ? result.Result : default, null);
+        }
+
+        try
+        {
+            var proven = await client.SubmitWithReceiptAsync(request, cancellation);
+            return (CommandStatus.Executed, proven.Result, proven.Receipt);
+        }
+        catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.ResultForgotten)
+        {
+            return (CommandStatus.ResultForgotten, default, null);
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
     /// <summary>The server's socket of the latest request.</summary>
     public Socket? LastSocket { get; private set; }
 
-    public static async Task<WebHost> StartAsync(IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null)
+    public static async Task<WebHost> StartAsync(IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -37,6 +37,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
         });
         app.UseRefusals<Problem>(_ => 409);
         app.MapPost("/minimal", (Booking booking, RequestId id) => $"{booking.Size} {id.Value}");
+        map?.Invoke(app);
         app.MapControllers();
         app.MapOpenApi();
         app.MapChanges("/changes");

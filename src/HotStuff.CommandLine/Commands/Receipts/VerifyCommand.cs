@@ -1,0 +1,79 @@
+using System.CommandLine;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.CommandLine;
+
+/// <summary><c>hotstuff verify</c>: verifies a receipt or a proof of a value, using only the genesis file.</summary>
+internal sealed class VerifyCommand : HostCommand
+{
+    private readonly Argument<string> _file = new("FILE") { Description = "A receipt, or a file written by kv --proof" };
+    private readonly Option<string> _directory = CommonOptions.Directory();
+    private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
+    private readonly Option<string?> _machine = NewOption.OptionalChoice(
+        "--state-machine",
+        "The chain's state machine, which a receipt does not name; by default the one that its bytes fit",
+        "KIND",
+        ReceiptWords.KeyValue,
+        ReceiptWords.Typed,
+        ReceiptWords.Other);
+
+    public VerifyCommand()
+        : base("verify", "Verifies a receipt or a proof of a value offline, using only the genesis file, and prints what it certifies.")
+    {
+        Arguments.Add(_file);
+        Add(_directory, _genesis, _machine);
+    }
+
+    public override IReadOnlyList<string> Examples => ["hotstuff verify receipt.json --genesis genesis.json"];
+
+    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        var file = arguments.GetRequiredValue(_file);
+        // Read only once, because the file may be a pipe.
+        var content = ConfigurationFile.Read(file, ProofFile.MaxBytes);
+        var isValue = ProofFile.WhatIn(file, content) == StateProofFile.Proves;
+        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
+        if (isValue)
+        {
+            Print(genesis, new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why));
+        }
+        else
+        {
+            var proven = new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why);
+            Print(genesis, proven, arguments.GetValue(_machine));
+        }
+
+        return Task.FromResult(ExitCode.Ok);
+    }
+
+    private static ProblemException Nothing(string file, string problem) => new($"{file} proves nothing: {problem}");
+
+    private static void Print(Genesis genesis, ProvenCommand proven, string? machine)
+    {
+        Console.WriteLine("proven: the replicas executed this command");
+        Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
+        Print("height", $"{proven.Height.Number}");
+        foreach (var (what, text) in ReceiptWords.Of(proven.Command, proven.Result, machine))
+            Print(what, text);
+        Print("client", $"{proven.Client}, command {proven.Sequence}");
+        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
+    }
+
+    private static void Print(Genesis genesis, ProvenValue proven)
+    {
+        Console.WriteLine(proven.Value is null ? "proven: the key had no value" : "proven: the key had this value");
+        Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
+        Print("height", $"{proven.Height.Number}");
+        Print("key", Exact.Word(proven.Key.Span));
+        if (proven.Value is { } value)
+            Print("value", Exact.Word(value.Span));
+        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
+    }
+
+    private static void Print(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
+
+    private static string SignersOf(IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
+        $"{string.Join(", ", signers)}: f+1 of the replicas of epoch {epoch.Number}";
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Host.Tests;
+
+/// <summary>What an auditor reads in the receipts of commands that a hostile client has crafted.</summary>
+public sealed class VerifyCommandTests
+{
+    private static readonly (byte[] Command, byte[] Result, string Shown)[] TypedRequests =
+    [
+        ([3, .. Call("Get", """{"name":"a"}""")], [0, .. new byte[8], .. "7"u8], """Get {"name":"a"} -> 7"""),
+        (Command(1, "Pay", """{"cents":9007199254740993}"""), [0, .. "null"u8], """Pay {"cents":9007199254740993} -> null"""),
+        (Command(2, "Pay", "{\r\n  \"to\" : \"\\\" a\\\\\" }"), [11, 0, .. "1"u8], """Pay {"to":"\" a\\"} -> 1"""),
+        (Command(2, "Pay", "{\"to\":\"\u0430lpha\u202e    x\"}"), [0, .. "1"u8], """Pay {"to":"\u0430lpha\u202e \u0020 \u0020x"} -> 1"""),
+        (Command(2, """Pay {"cents":9}""", "1"), [11, 2], "\"Pay {\\\"cents\\\":9}\" 1 -> NO EFFECT: not understood"),
+        (Command(2, "Pay", "{}"), [1, .. "Low\n  result 1"u8], "Pay {} -> NO EFFECT: refused \"Low\\x0a \\x20result 1\""),
+        (Command(2, "Pay", "{}"), [4, .. new byte[8]], "Pay {} -> NO EFFECT: too late"),
+    ];
+
+    [Fact]
+    public void A_typed_request_is_shown_as_what_it_is() =>
+        Assert.All(TypedRequests, request => Assert.Equal(request.Shown, Shown(request.Command, request.Result)));
+
+    [Fact]
+    public void A_long_member_does_not_push_the_others_out_of_sight() => Assert.EndsWith(
+        "\"cents\":1} -> 1",
+        Shown(Command(1, "Pay", $$"""{"note":"{{new string('x', 5000)}}","cents":1}"""), [0, .. "1"u8]),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Different_commands_of_the_key_value_store_never_look_alike()
+    {
+        Assert.Equal("put \"a b\" c -> ok", Shown(KeyValueCommand.Put("a b"u8, "c"u8), [0]));
+        Assert.Equal("put a \"b c\" -> ok", Shown(KeyValueCommand.Put("a"u8, "b c"u8), [0]));
+        Assert.Equal("put a b, if it has no value -> ok", Shown(KeyValueCommand.PutIfAbsent("a"u8, "b"u8), [0]));
+        Assert.Equal("put a \"b, if it has no value\" -> ok", Shown(KeyValueCommand.Put("a"u8, "b, if it has no value"u8), [0]));
+        Assert.Equal("get \"\\x1b\" -> value \"\\\\x1b\"", Shown(KeyValueCommand.Get([0x1b]), [1, .. "\\x1b"u8]));
+        Assert.Equal("scan from a before b, limit 0 -> no entries; there are more", Shown(KeyValueCommand.ScanPrefix("a"u8, 0), [2, 1]));
+    }
+
+    [Fact]
+    public void Bytes_that_fit_both_state_machines_are_read_only_as_the_user_says()
+    {
+        var command = Command(1, "Pay", "{}");
+        byte[] result = [1, .. "Low"u8];
+
+        Assert.Contains("choose with --state-machine", ReceiptWords.Of(command, result, null)[0].Text, StringComparison.Ordinal);
+        Assert.Equal(Shown(command, result, "other"), Shown(command, result));
+        Assert.Equal("Pay {} -> NO EFFECT: refused Low", Shown(command, result, "typed"));
+        Assert.EndsWith("Pay{}\" -> value Low", Shown(command, result, "kv"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_command_in_the_form_of_one_state_machine_is_not_read_so_if_it_has_the_result_of_the_other()
+    {
+        // A typed service does not understand a put. The store takes a typed query for a delete.
+        Assert.Equal(("shown as", "bytes"), ReceiptWords.Of(KeyValueCommand.Put("a"u8, "b"u8), (byte[])[2], null)[0]);
+        Assert.Equal("delete \"\\x03Get{}\" -> ok", Shown([3, .. Call("Get", "{}")], [0]));
+    }
+
+    [NodeFact]
+    [Trait("Run", "long")]
+    public async Task Both_verifiers_print_the_same_for_typed_requests()
+    {
+        using var directory = new TemporaryDirectory();
+        var (genesis, keys) = KeyGenerator.Generate("audit", 1);
+        var (genesisFile, receipt) = (directory.File("genesis.json"), directory.File("receipt.json"));
+        genesis.Save(genesisFile);
+        ReplicaKeyFile.Save(directory.File("replica.key"), keys[0]);
+        using var signer = ReplicaKeyFile.Load(directory.File("replica.key"), genesis);
+
+        foreach (var (command, result, _) in TypedRequests)
+        {
+            Save(command, result);
+            var lines = ReceiptWords.Of(command, result, null).Select(line => $"  {line.What,-11}{line.Text}");
+            Assert.Equal(lines, (await NodeAsync()).TrimEnd().Split('\n').Skip(1));
+        }
+
+        Save(Command(1, "Pay", "{}"), [1, .. "Low"u8]);
+        Assert.Contains("they fit both", await NodeAsync(), StringComparison.Ordinal);
+        Assert.Contains("NO EFFECT: refused Low", await NodeAsync("typed"), StringComparison.Ordinal);
+        var verified = await HotStuffProcess.RunAsync("verify", receipt, "--genesis", genesisFile, "--state-machine", "typed");
+        Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
+
+        void Save(byte[] command, byte[] result)
+        {
+            var content = new ReceiptContent(genesis.ChainId, Epoch.Genesis, new Height(1), new ClientId(1), 1, command, result, [], []);
+            var signature = new ReceiptSignature(new ReplicaId(0), [], [], default);
+            new Receipt(content with { Signatures = [signature with { Signature = signer.Sign(content.StatementOf(signature)) }] }).Save(receipt);
+        }
+
+        async Task<string> NodeAsync(params string[] machine) =>
+            (await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", [receipt, genesisFile, .. machine])).Succeeded();
+    }
+
+    private static byte[] Call(string name, string json) => [(byte)name.Length, .. Encoding.UTF8.GetBytes(name + json)];
+
+    private static byte[] Command(byte kind, string name, string json) => [kind, .. new byte[16 + 8], .. Call(name, json)];
+
+    private static string Shown(byte[] command, byte[] result, string? machine = null) => string.Join(
+        " -> ", ReceiptWords.Of(command, result, machine).Where(line => line.What is "command" or "result").Select(line => line.Text));
+}
