@@ -18,6 +18,7 @@ internal static class OperatingCommands
         new("seed", () => new SeedCommand()),
         new("settings", () => new SettingsCommand()),
         new("keygen", () => new KeygenCommand()),
+        new("member", () => new MemberCommand()),
         new("provision", () => new ProvisionCommand()),
         new("certificate", () => new CertificateCommand()),
         new("kv", () => new KvCommand()),

@@ -45,7 +45,7 @@ public sealed class CommandLineTests
     [InlineData("--faults has 'flood'; allowed: all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
     [InlineData("--faults is 'kill,weather'; isolate, split, weather need --network", "chaos", "--faults", "kill,weather")]
     [InlineData("--faults is 'reconfigure'; reconfigure cannot be combined with --network", "chaos", "--network", "--faults", "reconfigure")]
-    [InlineData("no change was specified; use one of --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --typed-format, --wide, --authorities", "epoch", "draft")]
+    [InlineData("no change was specified; use one of --replace, --add, --remove, --rotate, --add-member, --remove-member, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --typed-format, --wide, --authorities", "epoch", "draft")]
     [InlineData("--refresh cannot be combined with --remove: the group key can only be kept if the replicas stay the same", "epoch", "draft", "--refresh", "--remove", "3")]
     [InlineData("--distributed cannot be combined with --rotate; use --replace to replace the replica with a new one", "epoch", "draft", "--distributed", "--rotate", "3")]
     [InlineData("replica 3 is named twice; it may appear only once across --replace, --remove and --rotate", "epoch", "draft", "--replace", "3,4", "--rotate", "3")]

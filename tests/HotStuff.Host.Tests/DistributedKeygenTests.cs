@@ -88,7 +88,7 @@ public sealed class DistributedKeygenTests : IDisposable
     [InlineData("--exchange is missing; --distributed needs the directory of the operators' messages", "--distributed", "--replica", "0")]
     [InlineData("--replica is '4'; allowed: a whole number from 0 to 3", "--distributed", "--replica", "4", "--exchange", "x", "--out", "y")]
     [InlineData("--exchange and --out are both 'x'; use different directories, so that secrets are not shared with the other operators", "--distributed", "--replica", "0", "--exchange", "x", "--out", "x")]
-    [InlineData("--signatures is 'ed25519'; --distributed supports only bls, the scheme whose keys would otherwise need a trusted dealer", "--distributed", "--signatures", "ed25519")]
+    [InlineData("--signatures is 'ed25519'; --distributed supports only bls; with any scheme, hotstuff member needs no trusted party", "--distributed", "--signatures", "ed25519")]
     [InlineData("--force cannot be combined with --distributed; start over with a new --exchange and --out", "--distributed", "--force")]
     [InlineData("--without is 'r3'; allowed: indices of replicas, separated by commas", "--distributed", "--replica", "0", "--exchange", "x", "--out", "y", "--without", "r3")]
     [InlineData(

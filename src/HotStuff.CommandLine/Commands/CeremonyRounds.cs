@@ -5,9 +5,10 @@ namespace HotStuff.CommandLine;
 
 /// <summary>Runs one operator's part of a key ceremony.</summary>
 /// <remarks>
-/// The exchange directory holds the public messages. <paramref name="directory"/> holds this operator's secrets between rounds.
+/// The exchange directory holds the public messages. <paramref name="directory"/> holds this operator's secrets between rounds. If the
+/// <paramref name="founders"/> are known from member files, only they can enrol, and there is no session to compare.
 /// </remarks>
-internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, string directory)
+internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, string directory, IReadOnlyList<Validator>? founders = null)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
@@ -49,7 +50,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
                     Console.Out.WriteLine($"{file}: published");
             }
 
-            var step = new Ceremony(state, _exchange).Advance();
+            var step = new Ceremony(state, founders is null ? _exchange : new FoundersBoard(_exchange, founders)).Advance();
             switch (step)
             {
                 case CeremonyStep.Publish publish:
@@ -82,11 +83,26 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
         return state;
     }
 
-    private static void Report(CeremonyStep step)
+    private void Report(CeremonyStep step)
     {
-        if (step.Session is not null)
+        if (step.Session is not null && founders is null)
             Console.Out.WriteLine($"session {step.Session}: check that all other operators see the same value");
         foreach (var dealer in step.Disqualified)
             Console.Out.WriteLine($"not a dealer, {dealer}");
+    }
+
+    private sealed class FoundersBoard(ICeremonyBoard board, IReadOnlyList<Validator> founders) : ICeremonyBoard
+    {
+        public CeremonyMessage? Read(CeremonyRound round, ReplicaId from)
+        {
+            var message = board.Read(round, from);
+            var founder = founders[from.Index];
+            return message?.Body is CeremonyBody.Enrolment given
+                && (given.IdentityKey != founder.IdentityKey || given.Address != founder.Address)
+                    ? throw new ConfigurationProblemException($"{NameOf(round, from)}: not the key and host in the member file of {from}")
+                    : message;
+        }
+
+        public string NameOf(CeremonyRound round, ReplicaId from) => board.NameOf(round, from);
     }
 }

@@ -152,7 +152,7 @@ internal sealed class KeygenCommand : HostCommand
         if (arguments.IsGiven(_signatures) && arguments.GetValue(_signatures) != CeremonyTerms.Signatures)
             throw ProblemException.Usage(
                 $"--signatures is '{arguments.GetValue(_signatures)}'; "
-                + $"--distributed supports only {CeremonyTerms.Signatures}, the scheme whose keys would otherwise need a trusted dealer");
+                + $"--distributed supports only {CeremonyTerms.Signatures}; with any scheme, hotstuff member needs no trusted party");
         if (arguments.GetValue(_protocol) is { } protocol && ProtocolRules.ResilienceOf(protocol) == Consensus.Resilience.OneFifth)
             throw ProblemException.Usage(
                 $"--protocol {protocol} cannot be combined with --distributed: "
@@ -276,7 +276,7 @@ internal sealed class KeygenCommand : HostCommand
         ? CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas)(replica.Index)
         : throw ProblemException.Usage($"--replica is '{replica.Index}'; allowed: a whole number from 0 to {replicas - 1}");
 
-    private static ReplicaId[] LeftOut(string? list) =>
+    public static ReplicaId[] LeftOut(string? list) =>
     [
         .. HostNames.Split(list ?? "").Select(text =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)

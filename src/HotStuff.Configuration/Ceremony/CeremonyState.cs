@@ -92,7 +92,8 @@ public sealed class CeremonyState
         return share is not null && BlsKeyText.Group(next.Terms.Commitments).Verify(next.Committee.PositionOf(replica) + 1, share);
     }
 
-    private static CeremonyState New(CeremonyTerms terms, ReplicaId replica, ReplicaAddress address, byte[] identity, byte[]? currentShare)
+    /// <summary>Enrols with an existing identity key. The terms must be valid.</summary>
+    internal static CeremonyState New(CeremonyTerms terms, ReplicaId replica, ReplicaAddress address, byte[] identity, byte[]? currentShare)
     {
         var encryption = RandomNumberGenerator.GetBytes(SealedShare.KeySize);
         using var polynomial = SecretPolynomial.Draw(terms.Coefficients, terms.Replicas);

@@ -23,6 +23,11 @@ internal sealed record MemberChanges
     /// <summary>First port of the new replicas; null follows the chain's port plan.</summary>
     public int? BasePort { get; init; }
 
+    /// <summary>
+    /// New replicas whose owners made their keys. They get their numbers in <see cref="Make"/>. Threshold share keys are empty.
+    /// </summary>
+    public IReadOnlyList<Validator> Admitted { get; init; } = [];
+
     public void RequireNamedOnce()
     {
         var named = new[] { Replaced, Removed, Rotated }.SelectMany(list => HostNames.Split(list ?? ""));
@@ -49,8 +54,10 @@ internal sealed record MemberChanges
         ];
         List<Validator> staying =
             [.. current.Validators.Where(validator => !replaced.Concat(removed).Concat(rotated).Contains(validator.Replica))];
+        // Like the replicas that stay, admitted ones bring their own keys.
+        staying.AddRange(Admitted.Select((validator, i) => validator with { Replica = new ReplicaId(current.NextReplica + joining + i) }));
         return new DraftedMembers(
-            renewed.Count + removed.Count > 0 || renewsShares ? MemberKeys.Make(current, staying, renewed) : null,
+            renewed.Count + removed.Count + Admitted.Count > 0 || renewsShares ? MemberKeys.Make(current, staying, renewed) : null,
             [.. renewed.Select(one => one.Replica)],
             rotated);
     }

@@ -21,6 +21,9 @@ internal static class GenesisFile
     /// </summary>
     internal const int BlockVersion = 3;
 
+    /// <summary>The key that holds the founders' member files. Only <c>hotstuff member check</c> reads them.</summary>
+    internal const string Members = "members";
+
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -60,6 +63,13 @@ internal static class GenesisFile
     {
         var fields = JsonFields.Parse(file, content);
         var terms = DecodeTerms(fields, Committee.MaxSize - 1);
+        if (fields.Has(Members))
+        {
+            fields.Objects(Members, 1, Committee.MaxSize);
+            if (terms.Validators.All(validator => validator.ShareKey.Length == 0))
+                throw new ConfigurationProblemException($"{file}: the key ceremony is unfinished; hotstuff member check continues it");
+        }
+
         fields.NoOthers();
         return new Genesis(file, terms);
     }

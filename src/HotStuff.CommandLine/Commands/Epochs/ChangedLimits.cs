@@ -85,6 +85,14 @@ internal sealed class ChangedLimits
     public ProtocolLimits Read(ParseResult arguments, ProtocolLimits current) =>
         WithGiven(arguments, arguments.GetValue(_wide) ? Wide(current) : current);
 
+    /// <summary>The limits of a new chain.</summary>
+    public ProtocolLimits ReadNew(ParseResult arguments) => Read(arguments, new ProtocolLimits()) with
+    {
+        SignedCommands = true,
+        BatchDigests = true,
+        TypedFormat = arguments.GetValue(_typedFormat) ?? ProtocolLimits.LatestTypedFormat,
+    };
+
     private int TypedFormatOf(ParseResult arguments, ProtocolLimits current) => arguments.GetValue(_typedFormat) switch
     {
         { } lower when lower < current.TypedFormat =>

@@ -44,6 +44,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "--refresh",
         "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
+    private readonly MemberOptions _owners = new();
     private readonly ChangedLimits _limits = new();
     private readonly Option<string?> _out = DraftFile.Option("; new keys are written next to it");
 
@@ -52,7 +53,7 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         _current.AddTo(this);
         Option[] changes = [_replace, _add, _remove, _rotate, _hosts, _basePort, _protocol, _leaders, _version, _distributed, _refresh];
-        foreach (var option in (Option[])[.. changes, .. _limits.All, _out])
+        foreach (var option in (Option[])[.. changes, .. _owners.All, .. _limits.All, _out])
             Add(option);
     }
 
@@ -60,6 +61,7 @@ internal sealed class EpochDraftCommand : HostCommand
     [
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example",
         "hotstuff epoch draft --genesis genesis.json --add 3 --hosts e.example,f.example,g.example",
+        "hotstuff epoch draft --genesis genesis.json --add-member epsilon.member.json",
         "hotstuff epoch draft --genesis genesis.json --rotate 2",
         "hotstuff epoch draft --genesis genesis.json --state-machine-version 2",
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example --distributed",
@@ -80,13 +82,14 @@ internal sealed class EpochDraftCommand : HostCommand
         };
         CheckChanges(arguments);
         changes.RequireNamedOnce();
+        var owners = _owners.Read(arguments);
         var status = await _current.AskAsync(arguments, cancellationToken);
         if (status.WhyUnconfirmed is { } doubt)
             throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
         var current = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
 
-        var distributed = arguments.GetValue(_distributed) || arguments.GetValue(_refresh);
+        var distributed = arguments.GetValue(_distributed) || arguments.GetValue(_refresh) || owners.NeedsCeremony(current);
         if (distributed && !SignatureSuites.Get(current.Signatures).HasCommitments)
         {
             throw ProblemException.Usage(
@@ -96,34 +99,37 @@ internal sealed class EpochDraftCommand : HostCommand
 
         if (arguments.GetValue(_refresh) && current.Committee.Size == 1)
             throw ProblemException.Usage("--refresh needs at least two replicas: a single replica's share is the group key itself");
-        var drafted = changes.Make(current, renewsShares: arguments.GetValue(_distributed) && !arguments.GetValue(_refresh));
+        var drafted = owners.AddTo(changes, current).Make(current, renewsShares: distributed && !arguments.GetValue(_refresh));
         var members = drafted.Keys;
         var next = NextEpoch.Draft(
             current,
             members?.Validators,
             arguments.GetValue(_protocol),
             arguments.GetValue(_leaders),
-            _limits.Read(arguments, current.Limits),
+            owners.AddTo(_limits.Read(arguments, current.Limits)),
             arguments.GetValue(_version),
             members?.Commitments);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
         var plan = distributed ? EpochPlan.Of(next.Configuration, drafted.Renewed, arguments.GetValue(_refresh)) : null;
         if (plan is not null)
-            SavePlan(file, plan, drafted);
+            SavePlan(file, plan, drafted, current);
         else
             Console.Out.WriteLine(string.Join(Environment.NewLine, drafted.Save(file, next)));
         Terminal.Lines(EpochReview.Changes(current.Terms, plan?.Terms ?? next.Configuration.Terms));
+        foreach (var line in owners.Describe(file, current, next.Configuration))
+            Console.Out.WriteLine(line);
         return ExitCode.Ok;
     }
 
-    private static void SavePlan(string file, EpochPlan plan, DraftedMembers drafted)
+    private static void SavePlan(string file, EpochPlan plan, DraftedMembers drafted, EpochConfiguration current)
     {
         plan.Save(file);
         Console.Out.WriteLine(
             $"{file}: epoch {plan.Terms.Epoch.Number} with {string.Join(", ", plan.Committee.Members)}, without share keys");
         var command = $"hotstuff keygen --distributed --epoch {Path.GetFileName(file)}";
-        foreach (var validator in plan.Terms.Validators)
+        // Admitted members take part with hotstuff member check.
+        foreach (var validator in plan.Terms.Validators.Where(one => one.IdentityKey.Length == 0 || current.Find(one.Replica) is not null))
         {
             var own = validator.IdentityKey.Length > 0
                 ? $"--key replica-{validator.Replica.Index}.key"
@@ -137,10 +143,11 @@ internal sealed class EpochDraftCommand : HostCommand
 
     private void CheckChanges(ParseResult arguments)
     {
-        Option[] changes = [_replace, _add, _remove, _rotate, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
+        Option[] members = [_replace, _add, _remove, _rotate, .. _owners.All];
+        Option[] changes = [.. members, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
-        if (arguments.GetValue(_refresh) && ((Option[])[_replace, _add, _remove, _rotate]).FirstOrDefault(arguments.IsGiven) is { } other)
+        if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage(
                 $"--refresh cannot be combined with {other.Name}: the group key can only be kept if the replicas stay the same");
         if (arguments.GetValue(_distributed) && arguments.IsGiven(_rotate))

@@ -1,0 +1,75 @@
+using System.CommandLine;
+using HotStuff.Consensus;
+
+namespace HotStuff.CommandLine;
+
+/// <summary><c>hotstuff member assemble</c>: writes a genesis file from member files. It needs no secret and no trust.</summary>
+internal sealed class MemberAssembleCommand : HostCommand
+{
+    private readonly Argument<string[]> _files = new("FILE")
+    {
+        Description = "The member files of all owners",
+        Arity = new ArgumentArity(1, Committee.MaxSize),
+    };
+
+    private readonly Option<string?> _chain = NewOption.OptionalText("--chain", "The chain's name", "NAME");
+    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _leaders = NewOption.Choice(
+        "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
+
+    private readonly Option<bool> _open = NewOption.Flag(
+        "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
+
+    private readonly ChangedLimits _limits = new();
+    private readonly Option<string> _out = NewOption.Text("--out", "The output file, which must not exist yet", "genesis.json", "FILE");
+
+    public MemberAssembleCommand()
+        : base("assemble", "Writes a genesis file from member files. The chain gets the members' authorities, and any in --authorities.")
+    {
+        Arguments.Add(_files);
+        _chain.Required = true;
+        Add([_chain, _protocol, _leaders, _open, .. _limits.All, _out]);
+    }
+
+    public override IReadOnlyList<string> Examples =>
+        ["hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain settlement"];
+
+    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        var file = arguments.GetRequiredValue(_out);
+        if (Path.Exists(file))
+            throw ProblemException.Usage($"{file} exists and was not changed; --out FILE writes elsewhere");
+        Member[] members = [.. arguments.GetRequiredValue(_files).Select(Member.Load)];
+        if (members.FirstOrDefault(member => member.Signatures != members[0].Signatures) is { } other)
+        {
+            throw ProblemException.Usage(
+                $"{members[0].Name} has keys for {members[0].Signatures}, and {other.Name} for {other.Signatures}; "
+                + "all members must create their files with the same --signatures");
+        }
+
+        var protocol = arguments.GetRequiredValue(_protocol);
+        var leaders = CommonOptions.ElectionOf(arguments, _leaders, protocol);
+        var offer = ChainOffer.Assemble(file, members, arguments.GetRequiredValue(_chain)!, protocol, leaders, Limits(arguments, members));
+        ConfigurationFile.Replace(file, offer.ToBytes());
+
+        Console.Out.WriteLine($"{file}: public; chain {offer.Terms.Chain} of {string.Join(", ", offer.Founders.Select(one => one.Name))}");
+        Console.Out.WriteLine(KeygenCommand.Resilience(Committee.Of(protocol, members.Length)));
+        var ceremony = offer.NeedsCeremony ? " --exchange DIR --wait 600" : "";
+        Console.Out.WriteLine($"next, for each member:\n  hotstuff member check {Path.GetFileName(file)}{ceremony}");
+        return Task.FromResult(ExitCode.Ok);
+    }
+
+    private ProtocolLimits Limits(ParseResult arguments, Member[] members)
+    {
+        var limits = _limits.ReadNew(arguments);
+        string[] keys = [.. members.Select(member => member.Authority).OfType<string>(), .. limits.Authorities?.Keys ?? []];
+        return (keys.Length, arguments.GetValue(_open)) switch
+        {
+            (0, true) => limits,
+            (0, false) => throw ProblemException.Usage(
+                "no member has an authority; create the member files with --authority, or add --open to give every client all rights"),
+            (_, true) => throw ProblemException.Usage("--open creates a chain without authorities, but a member or --authorities has one"),
+            _ => limits with { Authorities = PublicKeys.ReadAuthorities("the chain's list of authorities", string.Join(',', keys)) },
+        };
+    }
+}

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The options of <c>epoch draft</c> that admit and remove owners, each with its replica and its authority.</summary>
+internal sealed class MemberOptions
+{
+    private readonly Option<string[]> _add = NewOption.RepeatableText(
+        "--add-member", "The member file of an owner to admit, with its replica and its authority; can be repeated", "FILE");
+
+    private readonly Option<string[]> _remove = NewOption.RepeatableText(
+        "--remove-member", "The member file of an owner whose replica and authority are removed; can be repeated", "FILE");
+
+    public IReadOnlyList<Option> All => [_add, _remove];
+
+    public MemberDraft Read(ParseResult arguments) =>
+        new([.. (arguments.GetValue(_add) ?? []).Select(Member.Load)], [.. (arguments.GetValue(_remove) ?? []).Select(Member.Load)]);
+}
+
+/// <summary>The owners that an epoch admits and removes.</summary>
+internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<Member> Leaving)
+{
+    /// <summary>Whether the replicas need new shares of a group key. Separate owners cannot let the drafter deal those.</summary>
+    public bool NeedsCeremony(EpochConfiguration current) =>
+        Joining.Count + Leaving.Count > 0 && SignatureSuites.Get(current.Signatures).HasCommitments;
+
+    public MemberChanges AddTo(MemberChanges changes, EpochConfiguration current)
+    {
+        if (NeedsCeremony(current) && changes.Rotated is not null)
+            throw ProblemException.Usage($"with {current.Signatures} signatures, --rotate cannot be combined with member files");
+        foreach (var member in Joining)
+        {
+            if (member.Signatures != current.Signatures)
+                throw ProblemException.Usage($"{member.Name} has keys for {member.Signatures}, and this chain uses {current.Signatures}");
+            if (ReplicaOf(member, current) is { } replica)
+                throw ProblemException.Usage($"{member.Name} is a member already, with {replica}");
+            member.RequireReachableFrom(current.Validators);
+        }
+
+        var removed = HostNames.Split(changes.Removed ?? "").ToList();
+        foreach (var member in Leaving)
+        {
+            if (ReplicaOf(member, current) is { } replica)
+                removed.Add($"{replica.Index}");
+            else if (changes.Removed is null)
+                throw ProblemException.Usage($"no replica has the key of {member.Name}; if it has new keys, add --remove with its number");
+        }
+
+        return changes with { Removed = string.Join(',', removed.Distinct()), Admitted = [.. Joining.Select(one => one.As(default))] };
+    }
+
+    public ProtocolLimits AddTo(ProtocolLimits limits)
+    {
+        if (limits.Authorities is not { } authorities)
+        {
+            return Joining.FirstOrDefault(member => member.Authority is not null) is { } member
+                ? throw ProblemException.Usage($"this chain cannot have authorities; {member.Name} needs a file made without --authority")
+                : limits;
+        }
+
+        var keys = authorities.Keys.Except(AuthoritiesOf(Leaving)).Concat(AuthoritiesOf(Joining));
+        return limits with { Authorities = PublicKeys.ReadAuthorities("the next epoch's list of authorities", string.Join(',', keys)) };
+    }
+
+    /// <summary>Says which replicas the member files stand for, and what their owners do next.</summary>
+    public IEnumerable<string> Describe(string file, EpochConfiguration current, EpochConfiguration next) =>
+    [
+        .. Leaving.Select(member => $"{member.Name} leaves{(member.Authority is null ? "" : " with its authority")}"),
+        .. Joining.Select(member => $"{member.Name} joins with {ReplicaOf(member, next)}, and runs: hotstuff member check "
+            + $"{Path.GetFileName(file)}{(NeedsCeremony(current) ? " --exchange DIR" : "")}"),
+    ];
+
+    private static IEnumerable<string> AuthoritiesOf(IEnumerable<Member> members) =>
+        members.Select(member => member.Authority).OfType<string>();
+
+    private static ReplicaId? ReplicaOf(Member member, EpochConfiguration epoch) =>
+        epoch.Validators.FirstOrDefault(validator => validator.IdentityKey == member.IdentityKey)?.Replica;
+}

@@ -1,0 +1,54 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>Describes a <see cref="ChainOffer"/> to one of its members: all terms with their owners, and what deserves attention.</summary>
+internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
+{
+    public IEnumerable<string> Lines() => [.. Terms(), .. Members(), .. Warnings().Select(warning => $"warning: {warning}")];
+
+    private IEnumerable<string> Terms()
+    {
+        foreach (var term in PlainTerms.Of(offer.Terms))
+        {
+            if (term is { Key: "validators.host", Replica: { } replica } && OwnerOf(replica) is { } owner)
+                yield return $"  {replica} owner: {NameOf(owner)}";
+            var holder = term.Key == "clients.authorities" ? HolderOf(term.Value) : null;
+            yield return $"  {term.Name}: {term.Value}{(holder is null ? "" : $", of {NameOf(holder)}")}";
+        }
+    }
+
+    private IEnumerable<string> Members() => offer.IsGenesis
+        ? [$"members: {string.Join(", ", offer.Founders.Select((member, i) => $"{NameOf(member)} with r{i} on {member.Address.Host}"))}"]
+        : [$"your replica: {own} on {reader.Address.Host}"];
+
+    private IEnumerable<string> Warnings()
+    {
+        var terms = offer.Terms;
+        if (Committee.Of(terms.Protocol, terms.Validators.Length).MaxFaulty == 0)
+            yield return "the chain has too few replicas to tolerate a faulty one, so you must trust every member";
+        foreach (var host in terms.Validators.GroupBy(validator => validator.Address.Host, StringComparer.OrdinalIgnoreCase))
+        {
+            if (host.Count() > 1)
+                yield return $"{string.Join(", ", host.Select(validator => validator.Replica))} have one host, whose owner can stop them";
+        }
+
+        if (terms.Limits.Authorities is not { } authorities)
+        {
+            yield return "the chain has no authorities, so anybody who can reach it may read and write everything; this cannot be changed";
+            yield break;
+        }
+
+        if (reader.Authority is null)
+            yield return "you have no authority, so your clients depend on grants from others";
+        // An epoch file does not say whose the other authorities are.
+        foreach (var key in authorities.Keys.Where(key => offer.IsGenesis && HolderOf(key) is null))
+            yield return $"the authority {key} belongs to no member, and its holder can give clients every right";
+    }
+
+    private Member? OwnerOf(ReplicaId replica) => replica == own ? reader : offer.Founders.ElementAtOrDefault(replica.Index);
+
+    private Member? HolderOf(string authority) => offer.Founders.Prepend(reader).FirstOrDefault(member => member.Authority == authority);
+
+    private string NameOf(Member member) => member.IdentityKey == reader.IdentityKey ? $"{member.Name} (you)" : member.Name;
+}
