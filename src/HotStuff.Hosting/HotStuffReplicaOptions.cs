@@ -12,7 +12,7 @@ public sealed class HotStuffReplicaOptions
     /// </summary>
     public string ConfigurationSection { get; set; } = "HotStuff";
 
-    /// <summary>An optional HOCON file, as for <c>hotstuff node --config</c>.</summary>
+    /// <summary>A HOCON file, as for <c>hotstuff node --config</c>; null: the file in <c>HotStuff:ConfigFile</c>, or else none.</summary>
     public string? ConfigFile { get; set; }
 
     /// <summary>The genesis file (<c>hotstuff.genesis-file</c>); null: as configured, or else <c>genesis.json</c>.</summary>

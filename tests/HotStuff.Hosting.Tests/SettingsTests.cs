@@ -58,6 +58,18 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(_chain.File("elsewhere"), settings.DataDirectory);
     }
 
+    [Theory]
+    [InlineData("HotStuff:ConfigFile")]
+    [InlineData("HOTSTUFF:CONFIG_FILE")]
+    public void The_hosts_configuration_can_name_the_HOCON_file_unless_code_does(string key)
+    {
+        File.WriteAllText(_chain.File("replica.conf"), "hotstuff.batch.max-commands = 11");
+        File.WriteAllText(_chain.File("other.conf"), "hotstuff.batch.max-commands = 12");
+
+        Assert.Equal(11, Read(new() { [key] = "replica.conf" }).Batch.MaxCommands);
+        Assert.Equal(12, Read(new() { [key] = "replica.conf" }, code => code.ConfigFile = "other.conf").Batch.MaxCommands);
+    }
+
     [Fact]
     public void Between_two_spellings_of_a_key_the_source_with_higher_precedence_wins()
     {

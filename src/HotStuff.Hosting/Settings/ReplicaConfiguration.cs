@@ -27,13 +27,17 @@ internal sealed class ReplicaConfiguration(
         var code = options.Value;
         var variables = Environment.GetEnvironmentVariables();
         var given = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var setting in ConfiguredKeys.In(configuration, code.ConfigurationSection, variables).Concat(InCode(code)))
+        var configured = ConfiguredKeys.In(configuration, code.ConfigurationSection, variables).ToLookup(NamesTheFile);
+        // The loader would reject a variable that names the file, because it is no key of that file.
+        foreach (var setting in configured[true])
+            variables.Remove(setting.Name);
+        foreach (var setting in configured[false].Concat(InCode(code)))
         {
             var key = NodeConfiguration.Find(setting.Spelling) ?? throw NodeConfiguration.Unknown(KeyLike(setting.Spelling), setting.Name);
             (given[key], _names[key]) = (setting.Value, setting.Name);
         }
 
-        var file = code.ConfigFile is { } path ? FromContentRoot(path) : null;
+        var file = FromContentRoot(code.ConfigFile ?? (configured[true].LastOrDefault().Value is { Length: > 0 } path ? path : null));
         try
         {
             return WithFullPaths(NodeSettings.From(NodeConfiguration.Load(file, variables, given, Defaults())));
@@ -56,6 +60,9 @@ internal sealed class ReplicaConfiguration(
         var written = $"{name}{message[key.Length..]}";
         return problem.InnerException is { } cause ? new SettingsException(written, cause) : new SettingsException(written);
     }
+
+    private static bool NamesTheFile(WrittenSetting setting) =>
+        EnvironmentKeys.Find(setting.Spelling, [nameof(HotStuffReplicaOptions.ConfigFile)]) is not null;
 
     private static IEnumerable<WrittenSetting> InCode(HotStuffReplicaOptions code)
     {
