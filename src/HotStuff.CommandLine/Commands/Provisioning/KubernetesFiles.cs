@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Kubernetes manifests; hosts are Service names. <c>kubectl apply -k</c> turns the machines' files into Secrets.</summary>
+/// <summary>Kubernetes manifests. <c>kubectl apply -k</c> turns the machines' files into Secrets.</summary>
 /// <remarks>Each replica has its own StatefulSet, because the pods of a shared one would all hold every replica's keys.</remarks>
 internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMachine> machines)
 {
@@ -34,11 +34,52 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
 
     public void Write(string folder)
     {
-        TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", [Budget(), .. machines.Select(Replica)]));
+        // A budget cannot count the replicas of other owners.
+        string[] budget = machines[0].IsIndependent ? [] : [Budget()];
+        var exposed = machines.Where(machine => !CanBeService(machine.Validator.Address.Host)).Select(LoadBalancer);
+        TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", [.. budget, .. machines.Select(Replica), .. exposed]));
         TextFiles.Create(Path.Combine(folder, "kustomization.yaml"), Kustomization(folder));
     }
 
-    private static string ServiceOf(ReplicaMachine machine) => ServiceOf(machine.Validator.Address.Host);
+    private static string ServiceOf(ReplicaMachine machine) =>
+        CanBeService(machine.Validator.Address.Host) ? ServiceOf(machine.Validator.Address.Host) : $"hotstuff-{machine.Validator.Replica}";
+
+    /// <summary>Exposes a replica whose host is no Service name. The ports for HTTP and operator commands stay inside.</summary>
+    private static string LoadBalancer(ReplicaMachine machine) =>
+        $"""
+        # Point {machine.Validator.Address.Host} at the external address of this Service.
+        apiVersion: v1
+        kind: Service
+        metadata:
+          name: {ServiceOf(machine)}-public
+        spec:
+          type: LoadBalancer
+          # Keeps the callers' addresses, because each address gets its own share of the replica's capacity.
+          externalTrafficPolicy: Local
+          # A replica is ready only after the others have reached it.
+          publishNotReadyAddresses: true
+          selector:
+            hotstuff/replica: {ServiceOf(machine)}
+          ports:
+          - name: consensus
+            port: {machine.Validator.Address.Ports.Consensus}
+          - name: clients
+            port: {machine.Validator.Address.Ports.Client}
+
+        """;
+
+    private static string Start(ReplicaMachine machine) => machine.Program is { } program
+        ? $"""
+                  image: program
+                  command: [{program}]
+                  env:
+                  - name: HOTSTUFF__DATA_DIRECTORY
+                    value: /data/replica
+          """
+        : $"""
+                  image: hotstuff
+                  args: [node, --config, {ReplicaMachine.Settings}, --data, /data/replica]
+          """;
 
     private string Kustomization(string folder)
     {
@@ -52,7 +93,11 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                 {string.Join('\n', files.Select(file => $"  - {machine.Name}/{role}/{Path.GetFileName(file)}"))}
 
                 """;
-        var name = machines.Select(machine => NamespaceOf(machine.Validator.Address.Host)).OfType<string>().FirstOrDefault();
+        var hosts = machines.Select(machine => machine.Validator.Address.Host);
+        var name = hosts.Where(CanBeService).Select(NamespaceOf).OfType<string>().FirstOrDefault();
+        var program = machines[0].Program is null
+            ? ""
+            : "\n# The image of your program.\n- name: program\n  newName: program\n  newTag: \"1\"";
         var place = name is not null ? $"namespace: \"{name}\"\n" : "";
         return $"""
             {place}resources:
@@ -62,7 +107,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             images:
             - name: hotstuff
               newName: hotstuff
-              newTag: "{ImageTag}"
+              newTag: "{ImageTag}"{program}
             # Renewed certificates reach a pod under the old name.
             generatorOptions:
               disableNameSuffixHash: true
@@ -90,6 +135,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     private string Replica(ReplicaMachine machine)
     {
         var (name, ports) = (ServiceOf(machine), machine.Validator.Address.Ports);
+        var management = machine.IsIndependent ? "" : $"\n  - name: management\n    port: {ports.Ops}";
         return $"""
             # Replicas and clients find {machine.Validator.Replica} by this name, also before it is ready.
             apiVersion: v1
@@ -101,9 +147,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
               publishNotReadyAddresses: true
               selector:
                 hotstuff/replica: {name}
-              ports:
-              - name: management
-                port: {ports.Ops}
+              ports:{management}
               - name: consensus
                 port: {ports.Consensus}
               - name: clients
@@ -150,9 +194,8 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                             hotstuff/chain: "{genesis.ChainId}"
                   containers:
                   - name: node
-                    image: hotstuff
+            {Start(machine)}
                     imagePullPolicy: IfNotPresent
-                    args: [node, --config, {ReplicaMachine.Settings}, --data, /data/replica]
                     workingDir: /etc/hotstuff
                     resources:
                       requests:

@@ -1,22 +1,20 @@
 using System.CommandLine;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Signer;
-using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff provision</c>: creates the deployment files of a new cluster.</summary>
+/// <summary><c>hotstuff provision</c>: creates the deployment files of a new cluster, or of one owner's replica.</summary>
 internal sealed class ProvisionCommand : HostCommand
 {
-    private const string Operator = "operator";
-    private const string AuthorityKey = "authority.key";
-    private const string FirstClient = "client";
     private const int DefaultSignerPort = 7053;
 
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts", "Host names or addresses of the machines, one for each replica, separated by commas", "HOST,HOST");
+
+    private readonly OwnReplicaOptions _own = new();
+    private readonly Option<string?> _program = NewOption.OptionalText(
+        "--program", "The absolute path of your own .NET program on the machine, which then runs instead of hotstuff node", "PATH");
 
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory, which must not exist yet", "production", "DIR");
     private readonly Option<bool> _signers = NewOption.Flag(
@@ -29,7 +27,10 @@ internal sealed class ProvisionCommand : HostCommand
         "--ipv6", "Makes replicas whose host is a name listen on IPv6 instead of IPv4, for networks that have only IPv6");
 
     private readonly Option<bool> _open = NewOption.Flag(
-        "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
+        "--open",
+        "Creates a chain without authorities, so every client has all rights; this cannot be changed later. "
+        + "Otherwise --hosts generates one authority for you, in addition to any in --authorities");
+
     private readonly Option<int> _days = NewOption.Integer(
         "--days", "How many days certificates and the first client's rights are valid", 365, 1, CertificateIssuer.MaxDays);
 
@@ -44,21 +45,17 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly ChangedLimits _limits = new();
 
     public ProvisionCommand()
-        : base("provision", "Creates the deployment files for a new cluster: a folder for each machine, and one for the operator.")
-    {
-        _hosts.Required = true;
-        foreach (var option in (Option[])[
-            _hosts, _out, _signers, _kubernetes, _ipv6, _open, _days, _chain, _signatures, _protocol, _basePort, .. _limits.All])
-        {
-            Options.Add(option);
-        }
-    }
+        : base("provision", "Creates the deployment files for all machines of a new cluster, or for your own replica of a chain.") =>
+        Add([_hosts, .. _own.All, _out, _program, _signers, _kubernetes, _ipv6, _days, .. ChainOptions]);
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff provision --hosts a.example,b.example,c.example,d.example --signers",
         "hotstuff provision --hosts hotstuff-0,hotstuff-1,hotstuff-2,hotstuff-3 --kubernetes",
+        "hotstuff provision --genesis genesis.json --key replica-0.key --authority authority.key --signers --program /opt/ledger/Ledger",
     ];
+
+    private IReadOnlyList<Option> ChainOptions => [_open, _chain, _signatures, _protocol, _basePort, .. _limits.All];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -67,14 +64,29 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_out.Name} must name a new directory");
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists and was not changed; --out DIR writes elsewhere");
+        var own = _own.Read(arguments);
+        if (own is null && !arguments.IsGiven(_hosts))
+            throw ProblemException.Usage($"{_hosts.Name} is missing; allowed: {_hosts.Name} for a new cluster, or --genesis with --key");
+        if (own is not null && ChainOptions.Prepend(_hosts).FirstOrDefault(arguments.IsGiven) is { } other)
+            throw ProblemException.Usage($"{other.Name} cannot be combined with --genesis, which already defines the chain");
+
         // The directory gets its final name only when it is complete.
         var unfinished = $"{directory}.{Environment.ProcessId}.tmp";
         try
         {
             TextFiles.MakeSecretFolder(unfinished);
-            var genesis = Make(arguments, unfinished);
+            var desk = TextFiles.MakeSecretFolder(Path.Combine(unfinished, Deployment.Operator));
+            using var authority = own is not null ? own.LoadAuthority()
+                : arguments.GetValue(_open) ? null
+                : ClientKey.Create(Path.Combine(desk, MemberCreateCommand.AuthorityFile));
+            var deployment = own is null ? NewCluster(arguments, desk, authority) : OneReplica(arguments, desk, own);
+            deployment.Write(unfinished, authority);
             Directory.Move(unfinished, directory);
-            Report(arguments, directory, genesis);
+            if (own is null)
+                ReportCluster(directory, deployment.Genesis, authority);
+            else
+                ReportReplica(directory, own);
+            deployment.Report(directory, hasGrants: authority is not null);
         }
         finally
         {
@@ -85,44 +97,46 @@ internal sealed class ProvisionCommand : HostCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private Genesis Make(ParseResult arguments, string directory)
+    private Deployment NewCluster(ParseResult arguments, string desk, ClientKey? authority)
     {
-        var desk = TextFiles.MakeSecretFolder(Path.Combine(directory, Operator));
-        using var authority = arguments.GetValue(_open) ? null : ClientKey.Create(Path.Combine(desk, AuthorityKey));
         var (genesis, keys) = Generate(arguments, authority);
         genesis.Save(Path.Combine(desk, "genesis.json"));
-        var days = arguments.GetValue(_days);
-        if (authority is not null)
-            GrantFirstClient(genesis, authority, days, Path.Combine(desk, FirstClient));
-
-        using var issuer = CertificateIssuer.Create($"{genesis.Chain} {genesis.ChainId}");
-        issuer.Save(Path.Combine(desk, "ca.key"));
-        TextFiles.Create(Path.Combine(desk, "ca.pem"), issuer.Certificate);
-        issuer.ForOperator(Operator, days).Save(Path.Combine(desk, Operator));
-        var httpToken = SignerToken.New();
-        TextFiles.CreateSecret(Path.Combine(desk, "http.token"), httpToken);
-
-        var signerPort = SignerPort(arguments);
-        var machines = genesis.Validators
-            .Select(validator => new ReplicaMachine(genesis, validator, signerPort, arguments.GetValue(_ipv6)))
-            .ToArray();
-        foreach (var (machine, key) in machines.Zip(keys))
-        {
-            machine.Write(directory, key, issuer, days, httpToken);
-            if (!arguments.GetValue(_kubernetes))
-                new SystemdFiles(machine).Write(Path.Combine(directory, machine.Name));
-        }
-
-        if (arguments.GetValue(_kubernetes))
-            new KubernetesFiles(genesis, machines).Write(directory);
-        return genesis;
+        var machines = genesis.Validators.Select(validator => MachineOf(arguments, genesis, validator, own: null));
+        return new Deployment(genesis, [.. machines.Zip(keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
     }
 
-    private int? SignerPort(ParseResult arguments) => !arguments.GetValue(_signers) ? null
-        // The signer takes the port that the plan reserves for a second replica's operator commands. Each machine runs only one replica, so
-        // that port is free.
-        : arguments.GetValue(_basePort) is { } first ? PortPlan.From(first).Of(1).Command
-        : DefaultSignerPort;
+    private Deployment OneReplica(ParseResult arguments, string desk, OwnReplica own)
+    {
+        if (own.Validator.Address.Host.Equals(Deployment.Operator, StringComparison.OrdinalIgnoreCase))
+            throw ProblemException.Usage($"the replica's host is '{Deployment.Operator}', which is reserved for the operator's folder");
+        ConfigurationFile.Replace(Path.Combine(desk, "genesis.json"), own.Founding.ToBytes());
+        var machine = MachineOf(arguments, own.Genesis, own.Validator, own);
+        return new Deployment(own.Genesis, [(machine, own.Keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
+    }
+
+    // The path is written into a unit, a shell script and a manifest, so it must need no quoting.
+    private string? ProgramOf(ParseResult arguments) => arguments.GetValue(_program) switch
+    {
+        null => null,
+        ['/', _, ..] path when path.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-')
+            && !path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) => path,
+        var path => throw ProblemException.Usage(
+            $"{_program.Name} is '{path}'; allowed: the absolute path of an executable, not a .dll, made of letters, digits and / . _ -"),
+    };
+
+    private ReplicaMachine MachineOf(ParseResult arguments, Genesis genesis, Validator validator, OwnReplica? own)
+    {
+        // With a base port, the signer takes the port that the plan reserves for a second replica's operator commands. Each machine runs
+        // only one replica, so that port is free.
+        var ports = validator.Address.Ports;
+        var signerPort = ports == PortPlan.Default.Of(0) ? DefaultSignerPort : ports.Command + 1;
+        return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers) ? signerPort : null, arguments.GetValue(_ipv6))
+        {
+            IsIndependent = own is not null,
+            Epoch = own?.Epoch,
+            Program = ProgramOf(arguments),
+        };
+    }
 
     private (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(ParseResult arguments, ClientKey? authority)
     {
@@ -134,7 +148,7 @@ internal sealed class ProvisionCommand : HostCommand
         if (GenesisRules.AllowedInsteadOf(protocol, replicas) is { } allowed)
             throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
-        var limits = _limits.Read(arguments, new ProtocolLimits());
+        var limits = _limits.ReadNew(arguments);
         if (authority is null && limits.Authorities is not null)
             throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)
@@ -143,16 +157,16 @@ internal sealed class ProvisionCommand : HostCommand
             arguments.GetRequiredValue(_chain),
             replicas,
             addressOf,
-            limits with { BatchDigests = true, TypedFormat = ProtocolLimits.LatestTypedFormat },
+            limits,
             protocol,
             signatures: arguments.GetRequiredValue(_signatures));
     }
 
     private void CheckHosts(string[] hosts, bool areServices)
     {
-        if (hosts.Contains(Operator, StringComparer.OrdinalIgnoreCase))
+        if (hosts.Contains(Deployment.Operator, StringComparer.OrdinalIgnoreCase))
             throw ProblemException.Usage(
-                $"{_hosts.Name} has '{Operator}', which is reserved for the operator's folder; choose another name");
+                $"{_hosts.Name} has '{Deployment.Operator}', which is reserved for the operator's folder; choose another name");
         if (hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(host => host.Count() > 1) is { } twice)
             throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed: one replica on each machine");
         var isLocal = hosts.All(ReplicaMachine.IsLoopback);
@@ -174,55 +188,28 @@ internal sealed class ProvisionCommand : HostCommand
         }
     }
 
-    private static void GrantFirstClient(Genesis genesis, ClientKey authority, int days, string path)
+    private static void ReportCluster(string directory, Genesis genesis, ClientKey? authority)
     {
-        using var client = ClientKey.Create($"{path}.key");
-        GrantFile.Save($"{path}.grant", ClientGrant.Create(
-            genesis.ChainId,
-            authority.PublicKey.Span,
-            client.PublicKey.Span,
-            FirstClient,
-            ClientRights.Read | ClientRights.Write,
-            scope: "",
-            TimeProvider.System.GetUtcNow().AddDays(days),
-            statement => authority.Sign(statement)));
-    }
-
-    private void Report(ParseResult arguments, string directory, Genesis genesis)
-    {
-        var end = TimeProvider.System.GetUtcNow().AddDays(arguments.GetValue(_days));
-        var desk = $"{directory}/{Operator}";
-        var isOpen = genesis.Limits.Authorities is null;
-        var rights = isOpen ? "every client may do everything" : $"clients need rights from {desk}/{AuthorityKey}";
+        var file = $"{directory}/{Deployment.Operator}/{MemberCreateCommand.AuthorityFile}";
+        var rights = authority is null ? "every client may do everything" : $"clients need rights from {file}";
         Console.Out.WriteLine($"{directory}: chain {genesis.Chain}, id {genesis.ChainId}; {KeygenCommand.Resilience(genesis.Committee)}");
         Console.Out.WriteLine($"permanent: {rights}; quorums sign with {genesis.Signatures}");
-        Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(isOpen ? "" : $", and the rights of {desk}/{FirstClient}.key")}");
-        var quoted = directory.All(character => char.IsLetterOrDigit(character) || "/._-".Contains(character, StringComparison.Ordinal))
-            ? directory
-            : $"'{directory.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-        var next = arguments.GetValue(_kubernetes)
-            ? [$"kubectl apply -k {quoted}"]
-            : StartOf(quoted, genesis.Validators[0].Address.Host, arguments.GetValue(_signers));
-        Console.Out.WriteLine($"next{(next.Length == 1 ? "" : ", for each machine")}:\n  {string.Join("\n  ", next)}");
+        if (genesis.Limits.Authorities is not { Keys.Length: > 1 } authorities)
+            return;
+        foreach (var key in authorities.Keys)
+            Console.Out.WriteLine($"authority {key}: {(key == $"{authority}" ? $"generated, in {file}" : "from --authorities")}");
+        Console.Error.WriteLine(
+            $"hotstuff: warning: besides --authorities, the chain has the new authority {file}; "
+            + "hotstuff member founds a chain with only the owners' own keys");
     }
 
-    /// <summary>Shell commands that start a replica: as remote services, or in a local terminal.</summary>
-    private static string[] StartOf(string directory, string host, bool hasSigner)
+    private static void ReportReplica(string directory, OwnReplica own)
     {
-        var folder = $"{directory}/{ReplicaMachine.FolderOf(host)}";
-        if (!ReplicaMachine.IsLoopback(host))
-        {
-            return
-            [
-                $"ssh root@{host} mkdir -p {SystemdFiles.Home}",
-                $"scp -r {folder}/* root@{HostNames.InAddress(host)}:{SystemdFiles.Home}",
-                $"ssh root@{host} sh {SystemdFiles.Home}/install",
-            ];
-        }
-
-        var node = $"(cd {folder}/{ReplicaMachine.Node} && hotstuff node --config {ReplicaMachine.Settings})";
-        return hasSigner
-            ? [$"(cd {folder}/{ReplicaMachine.Signer} && hotstuff signer @{ReplicaMachine.SignerOptions}) &", node]
-            : [node];
+        var (replica, address) = (own.Validator.Replica, own.Validator.Address);
+        Console.Out.WriteLine($"{directory}: private; {replica} of the chain {own.Genesis.Chain}, on {address.Host}");
+        Console.Out.WriteLine(own.Epoch is { } next ? $"digest: {next.Digest}" : $"fingerprint: {own.Founding.Fingerprint}");
+        Console.Out.WriteLine($"open to the other members: the ports {address.Ports.Consensus} and {address.Ports.Client}");
+        if (own is { AuthorityFile: null, Genesis.Limits.Authorities: not null })
+            Console.Out.WriteLine("no client has a grant: --authority was not given, so ask an authority for one");
     }
 }

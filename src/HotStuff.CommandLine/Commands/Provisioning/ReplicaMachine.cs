@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -14,6 +15,8 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public const string SignerOptions = "signer.options";
 
     private const string SignerToken = "signer.token";
+    private const string SharedToken =
+        "\n  # All replicas have the same token: before you let this one take commands over HTTP (gateway = on), give it another.";
 
     public string Name => FolderOf(validator.Address.Host);
 
@@ -21,11 +24,22 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     public bool HasSigner => signerPort is not null;
 
+    /// <summary>Whether the other replicas belong to other owners, who must get no control over this node.</summary>
+    public bool IsIndependent { get; init; }
+
+    /// <summary>The epoch that has this replica, if the genesis file does not.</summary>
+    public NextEpoch? Epoch { get; init; }
+
+    /// <summary>The path of the program that hosts the replica; null for <c>hotstuff node</c>.</summary>
+    public string? Program { get; init; }
+
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
     // The manual uses the same file name.
     private string KeyFile { get; } = $"replica-{validator.Replica.Index}.key";
+
+    private string? EpochFileName => Epoch is null ? null : EpochFile.NameOf(Epoch.Configuration.Epoch);
 
     // Replicas on one machine share port numbers, so each binds its own loopback address.
     private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host : IsIPv6 ? "::" : "0.0.0.0";
@@ -47,6 +61,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     {
         var node = TextFiles.MakeSecretFolder(Path.Combine(parent, Name, Node));
         genesis.Save(Path.Combine(node, "genesis.json"));
+        Epoch?.Save(Path.Combine(node, EpochFileName!));
         TextFiles.Create(Path.Combine(node, Settings), SettingsText());
         TextFiles.Create(Path.Combine(node, "ca.pem"), issuer.Certificate);
         TextFiles.CreateSecret(Path.Combine(node, "http.token"), httpToken);
@@ -66,14 +81,35 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         TextFiles.CreateSecret(Path.Combine(signer, SignerToken), token);
     }
 
+    /// <summary>Makes a .NET host that starts in the node's folder read the node's settings.</summary>
+    public void WriteProgramSettings(string node, bool hasGrant)
+    {
+        var client = new JsonObject { ["Tls"] = "Required" };
+        if (EpochFileName is { } epoch)
+            client["EpochFile"] = epoch;
+        if (hasGrant)
+        {
+            client["ClientKeyFile"] = $"{Deployment.FirstClient}.key";
+            client["GrantFile"] = $"{Deployment.FirstClient}.grant";
+        }
+
+        var json = new JsonObject
+        {
+            ["Logging"] = new JsonObject { ["LogLevel"] = new JsonObject { ["Microsoft.AspNetCore"] = "Warning" } },
+            ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
+            ["HotStuffClient"] = client,
+        };
+        ConfigurationFile.Replace(Path.Combine(node, "appsettings.json"), GenesisFile.ToBytes(json));
+    }
+
     private string SettingsText() =>
         $$"""
         # The settings of {{validator.Replica}} of the chain {{genesis.Chain}}, in the folder where its node runs:
-        #   hotstuff node --config {{Settings}}
+        #   {{Program ?? $"hotstuff node --config {Settings}"}}
         hotstuff {
           genesis-file = "genesis.json"
           data-directory = "data"
-          {{KeySettings}}
+          {{KeySettings}}{{(EpochFileName is { } epoch ? $"\n  next-epoch-file = \"{epoch}\"" : "")}}
 
           # Also connections on this machine are encrypted.
           tls = required
@@ -81,14 +117,9 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
           consensus.bind-host = "{{BindHost}}"
           gateway.host = "{{BindHost}}"
 
-          # The management cluster. Its seeds are the first two replicas.
-          ops {
-            bind-host = "{{BindHost}}"
-            seeds = [{{string.Join(", ", Seeds.Select(seed => $"\"{seed}\""))}}]
-          }
+        {{OpsSettings}}
 
-          # Health without the token, page and metrics with it. All replicas have the same one: before you let this one take commands
-          # over HTTP (gateway = on), give it another.
+          # Health without the token, page and metrics with it.{{(IsIndependent ? "" : SharedToken)}}
           http {
             host = "{{BindHost}}"
             token-file = "http.token"
@@ -110,6 +141,19 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     private string KeySettings => HasSigner
         ? $$"""signer { address = "{{SignerAddress}}", token-file = "{{SignerToken}}" }"""
         : $"key-file = \"{KeyFile}\"";
+
+    private string OpsSettings => IsIndependent
+        ? """
+            # Off, because every member of the management cluster can remove the others from it, and show them false data.
+            ops.enabled = off
+          """
+        : $$"""
+            # The management cluster. Its seeds are the first two replicas.
+            ops {
+              bind-host = "{{BindHost}}"
+              seeds = [{{string.Join(", ", Seeds.Select(seed => $"\"{seed}\""))}}]
+            }
+          """;
 
     private IEnumerable<string> Seeds =>
         genesis.Validators.Take(2).Select(seed => seed.Address.At(seed.Address.Ports.Ops));

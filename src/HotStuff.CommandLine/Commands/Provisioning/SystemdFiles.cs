@@ -57,7 +57,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         User={UnitOf(role)}
         WorkingDirectory={Home}/{role}
         ReadWritePaths={Home}/{role}
-        ExecStart={Program} {ArgumentsOf(role)}
+        ExecStart={CommandOf(role)}
         Restart=on-failure
         RestartSec=5
         TimeoutStopSec=15
@@ -70,17 +70,26 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
-    private static string ArgumentsOf(string role) => role == ReplicaMachine.Signer
-        ? $"signer @{ReplicaMachine.SignerOptions}"
-        : $"node --config {ReplicaMachine.Settings}";
+    private string CommandOf(string role) => role == ReplicaMachine.Signer
+        ? $"{Program} signer @{ReplicaMachine.SignerOptions}"
+        : machine.Program ?? $"{Program} node --config {ReplicaMachine.Settings}";
 
     private string Script() =>
         $"""
         #!/bin/sh
         # Sets up this machine, as root: a user for each service, the services, and their start with the machine.
         set -eu
-        if ! [ -x {Program} ]; then echo "install: {Program} is missing: install the program first" >&2; exit 1; fi
+        for program in {string.Join(' ', machine.Roles.Select(role => CommandOf(role).Split(' ')[0]).Distinct())}; do
+          if ! [ -x $program ]; then echo "install: $program is missing: install the program first" >&2; exit 1; fi
+        done
         cd "$(dirname "$0")"
+        if ! [ . -ef {Home} ]; then
+          # Copying again would bring back keys and certificates that have been replaced.
+          if [ -e {Home}/node ]; then echo "install: {Home} has a replica already: run {Home}/install" >&2; exit 1; fi
+          mkdir -p {Home}
+          cp -R ./* {Home}
+          cd {Home}
+        fi
         chmod 755 .
         {string.Join("\n", machine.Roles.Select(UserOf))}
         cp ./*.service /etc/systemd/system/

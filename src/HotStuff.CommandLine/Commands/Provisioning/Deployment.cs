@@ -1,0 +1,101 @@
+using HotStuff.Client;
+using HotStuff.Crypto;
+using HotStuff.Signer;
+using HotStuff.StateMachine;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The files of one operator: a folder for each of its machines, and one for itself.</summary>
+/// <remarks>Each deployment has its own certificate authority and tokens, so it gives no access to the machines of another.</remarks>
+/// <param name="Genesis">The chain.</param>
+/// <param name="Machines">The operator's machines, with their replicas' keys.</param>
+/// <param name="Days">How long certificates and grants are valid.</param>
+/// <param name="IsKubernetes">Whether the machines are pods instead of systemd services.</param>
+internal sealed record Deployment(
+    Genesis Genesis, IReadOnlyList<(ReplicaMachine Machine, ReplicaKeys Keys)> Machines, int Days, bool IsKubernetes)
+{
+    public const string Operator = "operator";
+    public const string FirstClient = "client";
+
+    // Request identifiers belong to a grant's name. With one name, a retry is recognized whichever of the operator's programs gets it.
+    private const string ProgramClient = "service";
+
+    /// <summary>Writes into a directory that has the folder <see cref="Operator"/>. Without an authority, no client gets a grant.</summary>
+    public void Write(string directory, ClientKey? authority)
+    {
+        var desk = Path.Combine(directory, Operator);
+        if (authority is not null)
+            Grant(authority, FirstClient, desk);
+
+        using var issuer = CertificateIssuer.Create($"{Genesis.Chain} {Genesis.ChainId}");
+        issuer.Save(Path.Combine(desk, "ca.key"));
+        TextFiles.Create(Path.Combine(desk, "ca.pem"), issuer.Certificate);
+        issuer.ForOperator(Operator, Days).Save(Path.Combine(desk, Operator));
+        var httpToken = SignerToken.New();
+        TextFiles.CreateSecret(Path.Combine(desk, "http.token"), httpToken);
+
+        foreach (var (machine, keys) in Machines)
+        {
+            machine.Write(directory, keys, issuer, Days, httpToken);
+            var node = Path.Combine(directory, machine.Name, ReplicaMachine.Node);
+            if (machine.Program is not null)
+                machine.WriteProgramSettings(node, hasGrant: authority is not null);
+            if (machine.Program is not null && authority is not null)
+                Grant(authority, ProgramClient, node);
+            if (!IsKubernetes)
+                new SystemdFiles(machine).Write(Path.Combine(directory, machine.Name));
+        }
+
+        if (IsKubernetes)
+            new KubernetesFiles(Genesis, [.. Machines.Select(one => one.Machine)]).Write(directory);
+    }
+
+    /// <summary>Tells the operator when its files expire, and how to start the first machine.</summary>
+    public void Report(string directory, bool hasGrants)
+    {
+        var machine = Machines[0].Machine;
+        var clients = $"{directory}/{Operator}/{FirstClient}.key{(machine.Program is null ? "" : " and of your program")}";
+        var end = TimeProvider.System.GetUtcNow().AddDays(Days);
+        Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(hasGrants ? $", and the rights of {clients}" : "")}");
+        var quoted = directory.All(character => char.IsLetterOrDigit(character) || "/._-".Contains(character, StringComparison.Ordinal))
+            ? directory
+            : $"'{directory.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        var next = IsKubernetes ? [$"kubectl apply -k {quoted}"] : StartOf(machine, $"{quoted}/{machine.Name}");
+        var where = IsKubernetes ? "" : !machine.IsIndependent ? ", for each machine" : $", on {machine.Validator.Address.Host}";
+        Console.Out.WriteLine($"next{where}:\n  {string.Join("\n  ", next)}");
+    }
+
+    /// <summary>Shell commands that start a replica: as services, or in a local terminal.</summary>
+    private static string[] StartOf(ReplicaMachine machine, string folder)
+    {
+        var host = machine.Validator.Address.Host;
+        if (!ReplicaMachine.IsLoopback(host))
+        {
+            return machine.IsIndependent ? [$"sudo sh {folder}/install"] :
+            [
+                $"ssh root@{host} mkdir -p {SystemdFiles.Home}",
+                $"scp -r {folder}/* root@{HostNames.InAddress(host)}:{SystemdFiles.Home}",
+                $"ssh root@{host} sh {SystemdFiles.Home}/install",
+            ];
+        }
+
+        var node = $"(cd {folder}/{ReplicaMachine.Node} && {machine.Program ?? $"hotstuff node --config {ReplicaMachine.Settings}"})";
+        return machine.HasSigner
+            ? [$"(cd {folder}/{ReplicaMachine.Signer} && hotstuff signer @{ReplicaMachine.SignerOptions}) &", node]
+            : [node];
+    }
+
+    private void Grant(ClientKey authority, string name, string folder)
+    {
+        using var client = ClientKey.Create(Path.Combine(folder, $"{FirstClient}.key"));
+        GrantFile.Save(Path.Combine(folder, $"{FirstClient}.grant"), ClientGrant.Create(
+            Genesis.ChainId,
+            authority.PublicKey.Span,
+            client.PublicKey.Span,
+            name,
+            ClientRights.Read | ClientRights.Write,
+            scope: "",
+            TimeProvider.System.GetUtcNow().AddDays(Days),
+            statement => authority.Sign(statement)));
+    }
+}

@@ -1,0 +1,119 @@
+using HotStuff.Cluster;
+using HotStuff.Crypto;
+using k8s;
+using k8s.Models;
+
+namespace HotStuff.Host.Tests.Members;
+
+/// <summary><c>hotstuff provision --genesis</c> writes the files of one owner.</summary>
+public sealed class OwnProvisionTests : IDisposable
+{
+    private const string Stranger = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
+
+    private readonly Owners _owners = new();
+
+    public void Dispose() => _owners.Dispose();
+
+    [Fact]
+    public async Task Two_owners_share_no_file_but_the_genesis_and_join_no_management_cluster()
+    {
+        await _owners.FoundAsync();
+
+        foreach (var name in (string[])["alpha", "beta"])
+            (await ProvisionAsync(name, "--signers", "--authority", _owners.FileOf(name, "authority.key"))).Succeeded();
+
+        string[] alpha = [.. Files("alpha").Select(File.ReadAllText)];
+        Assert.Equal(["genesis.json", "install"], Files("beta").Where(file => alpha.Contains(File.ReadAllText(file))).Select(Path.GetFileName).Distinct().Order());
+        Assert.DoesNotContain(Files("alpha"), file => Path.GetFileName(file) is "authority.key" or "member.key");
+        Assert.Equal(Out("alpha", "alpha.example/signer/replica-0.key"), Assert.Single(Files("alpha"), file => file.EndsWith("-0.key", StringComparison.Ordinal)));
+        var settings = NodeSettings.From(NodeConfiguration.Load(Out("alpha", "alpha.example/node/replica.conf"), new Dictionary<string, string>()));
+        Assert.Equal((false, TlsMode.Required), (settings.Ops.Enabled, settings.Tls));
+
+        string[] Files(string name) => Directory.GetFiles(Out(name), "*", SearchOption.AllDirectories);
+    }
+
+    [Fact]
+    public async Task The_unit_of_an_owners_program_runs_it_in_the_folder_with_its_settings()
+    {
+        await _owners.FoundAsync();
+
+        (await ProvisionAsync("alpha", "--program", "/opt/ledger/Ledger")).Succeeded();
+
+        Assert.Contains("ExecStart=/opt/ledger/Ledger", await File.ReadAllLinesAsync(Out("alpha", "alpha.example/hotstuff.service")));
+        var settings = await File.ReadAllTextAsync(Out("alpha", "alpha.example/node/appsettings.json"));
+        Assert.Contains("\"ConfigFile\": \"replica.conf\"", settings, StringComparison.Ordinal);
+        Assert.DoesNotContain("GrantFile", settings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_owners_manifest_has_its_replica_alone_and_exposes_only_the_ports_for_replicas_and_clients()
+    {
+        await _owners.FoundAsync();
+
+        (await ProvisionAsync("beta", "--kubernetes", "--signers", "--program", "/app/Ledger")).Succeeded();
+
+        var objects = KubernetesYaml.LoadAllFromString(await File.ReadAllTextAsync(Out("beta", "kubernetes.yaml")), strict: true);
+        var exposed = Assert.Single(objects.OfType<V1Service>(), service => service.Spec.Type == "LoadBalancer");
+        Assert.Equal([5053, 6053], exposed.Spec.Ports.Select(port => port.Port));
+        Assert.Equal(["/app/Ledger"], Assert.Single(objects.OfType<V1StatefulSet>()).Spec.Template.Spec.Containers[0].Command);
+        Assert.Empty(objects.OfType<V1PodDisruptionBudget>());
+        var kustomization = await File.ReadAllLinesAsync(Out("beta", "kustomization.yaml"));
+        Assert.Contains("  - beta.example/node/appsettings.json", kustomization);
+        Assert.DoesNotContain(kustomization, line => line.StartsWith("namespace", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Only_the_whole_fingerprint_is_accepted()
+    {
+        await _owners.FoundAsync();
+        var fingerprint = ChainOffer.Load(_owners.Genesis).Fingerprint;
+
+        var result = await ProvisionAsync("alpha", "--fingerprint", fingerprint, "--fingerprint", fingerprint[..^1]);
+
+        Assert.Contains("the members have different files", result.FailedWith(1), StringComparison.Ordinal);
+        (await ProvisionAsync("alpha", "--fingerprint", fingerprint.Replace('-', ' ').ToLowerInvariant())).Succeeded();
+    }
+
+    [Theory]
+    [InlineData("--authorities cannot be combined with --genesis", "--authorities", Stranger)]
+    [InlineData("--hosts cannot be combined with --genesis", "--hosts", "a")]
+    [InlineData("--program is 'Ledger'", "--program", "Ledger")]
+    [InlineData("--program is '/opt/a;b'", "--program", "/opt/a;b")]
+    [InlineData("--program is '/opt/Ledger.dll'", "--program", "/opt/Ledger.dll")]
+    public async Task An_option_that_does_not_fit_is_refused_and_leaves_nothing_behind(string problem, params string[] options)
+    {
+        await _owners.FoundAsync();
+
+        Assert.Contains(problem, (await ProvisionAsync("alpha", options)).FailedWith(2), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetDirectories(_owners.FileOf("alpha", "")));
+    }
+
+    [Fact]
+    public async Task A_key_that_is_no_authority_of_the_chain_signs_no_grant()
+    {
+        await _owners.FoundAsync();
+        ClientKey.Create(_owners.FileOf("alpha", "other.key")).Dispose();
+
+        var result = await ProvisionAsync("alpha", "--authority", _owners.FileOf("alpha", "other.key"));
+
+        Assert.Contains("is no authority of this chain", result.FailedWith(2), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_cluster_warns_that_it_has_an_authority_besides_the_given_ones_and_keeps_the_given_typed_format()
+    {
+        var result = await InProcess.RunAsync("provision", "--hosts", "a", "--authorities", Stranger, "--typed-format", "1", "--out", Out("all"));
+
+        Assert.Contains("besides --authorities, the chain has the new authority", result.FailedWith(0), StringComparison.Ordinal);
+        Assert.Equal(1, Genesis.Load(Out("all", "operator/genesis.json")).Limits.TypedFormat);
+    }
+
+    private string Out(string owner, string file = "") => Path.GetFullPath(Path.Combine(_owners.FileOf(owner, "production"), file));
+
+    private async Task<ProcessResult> ProvisionAsync(string owner, params string[] options)
+    {
+        (await _owners.CheckAsync(owner)).Succeeded();
+        var key = _owners.FileOf(owner, $"replica-{Array.IndexOf(Owners.Names, owner)}.key");
+        return await InProcess.RunAsync(["provision", "--genesis", _owners.Genesis, "--key", key, "--out", Out(owner), .. options]);
+    }
+}

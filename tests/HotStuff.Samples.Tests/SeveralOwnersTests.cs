@@ -1,0 +1,162 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using HotStuff.Crypto;
+
+namespace HotStuff.Samples.Tests;
+
+/// <summary>Owners in separate folders follow docs/several-owners.md with real processes. Only public files pass between them.</summary>
+[Trait("Run", "long")]
+public sealed class SeveralOwnersTests : IDisposable
+{
+    // In replica order.
+    private static readonly string[] Founders = ["alpha", "beta", "delta", "gamma"];
+    private static readonly string[] Client = ["--genesis", "genesis.json", "--client-key", "client.key", "--grant", "client.grant"];
+    private static readonly string Tool = Path.Combine(HotStuffProcess.Folder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly Dictionary<string, int> _basePorts = [];
+    private readonly List<SampleProcess> _processes = [];
+
+    public void Dispose()
+    {
+        foreach (var process in _processes)
+            process.Dispose();
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task Four_owners_found_a_chain_cannot_operate_each_others_nodes_and_replace_a_member()
+    {
+        await FoundAsync("ed25519");
+        await Task.WhenAll(Founders.Select(StartNode).ToList().Select(node => node.LineWithAsync(" ready: ")));
+
+        await RunAsync("alpha/production/operator", ["kv", "put", "colour", "green", .. Client]);
+        Assert.Equal("green", (await RunAsync("beta/production/operator", ["kv", "get", "colour", .. Client])).Trim());
+
+        // Beta knows alpha's public CA certificate, and has an operator's certificate of its own.
+        var alpha = PortPlan.From(_basePorts["alpha"]).Of(0);
+        string[] pbm =
+        [
+            "pbm", $"127.0.0.1:{alpha.Command}", "--trust", _directory.File("alpha/production/operator/ca.pem"),
+            "--certificate", "operator.pem", "--certificate-key", "operator.key", "hotstuff", "peers",
+        ];
+        await RunAsync("alpha/production/operator", pbm);
+        var refused = await TryAsync("beta/production/operator", pbm);
+        Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
+        Assert.Contains($"127.0.0.1:{alpha.Command}", refused.Errors, StringComparison.Ordinal);
+        Assert.True(FreePorts.IsFree(alpha.Ops));
+
+        await ReplaceAsync("gamma", "omega");
+        Assert.Equal("green", (await RunAsync("omega/production/operator", ["kv", "get", "colour", .. Client])).Trim());
+        var denied = await TryAsync("gamma/production/operator", ["kv", "put", "colour", "red", .. Client]);
+        Assert.Equal(1, denied.ExitCode);
+        Assert.Contains("authorit", denied.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_owners_program_starts_in_its_provisioned_folder_and_commits_a_command()
+    {
+        await FoundAsync("bls-multi", "--program", "/opt/auctions/Auctions");
+        var program = Path.Combine(Checkout.OutputOf("samples/Auctions"), "Auctions.dll");
+        var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
+        var lines = await Task.WhenAll(hosts.Select(host => host.LineWithAsync("Now listening on: ")));
+        using var http = new HttpClient { BaseAddress = new Uri(lines[0].Split(' ')[^1]) };
+
+        using var response = await http.PostAsJsonAsync("/lots", new { item = "vase", leastCents = 100, seconds = 600 });
+
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        Assert.Equal(0, (await hosts[0].InterruptAsync()).ExitCode);
+    }
+
+    private async Task FoundAsync(string signatures, params string[] options)
+    {
+        foreach (var owner in Founders)
+            await CreateAsync(owner, signatures);
+        foreach (var owner in Founders[1..])
+            Send($"{owner}.member.json", owner, "alpha");
+        await RunAsync("alpha", ["member", "assemble", .. Founders.Select(owner => $"{owner}.member.json"), "--chain", "settlement"]);
+        foreach (var owner in Founders[1..])
+            Send("genesis.json", "alpha", owner);
+
+        var checks = await Task.WhenAll(Founders.Select(owner => RunAsync(owner, "member", "check", "genesis.json")));
+        var fingerprint = Assert.Single(checks.Select(output => ValueOf("fingerprint", output)).Distinct());
+        await Task.WhenAll(Founders.Select((owner, i) => ProvisionAsync(owner, i, ["--fingerprint", fingerprint, .. options])));
+    }
+
+    private async Task ReplaceAsync(string leaving, string joining)
+    {
+        await CreateAsync(joining, "ed25519");
+        Send($"{joining}.member.json", joining, "alpha");
+        await RunAsync(
+            "alpha", "epoch", "draft", "--genesis", "genesis.json",
+            "--add-member", $"{joining}.member.json", "--remove-member", $"{leaving}.member.json");
+        await RunAsync("alpha", "epoch", "approve", "epoch-1.json", "--key", "replica-0.key");
+        // One approval only announces the change.
+        await TryAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
+
+        Send("genesis.json", "alpha", joining);
+        Send("epoch-1.json", "alpha", joining);
+        var digest = ValueOf("digest", await RunAsync(joining, "member", "check", "epoch-1.json"));
+        await ProvisionAsync(joining, 4, ["--epoch", "epoch-1.json", "--fingerprint", digest]);
+        await StartNode(joining).LineWithAsync(" ready: ");
+
+        foreach (var (from, to, replica) in new[] { ("alpha", "beta", 1), ("beta", "delta", 2), ("delta", joining, 4) })
+        {
+            Send("epoch-1.json", from, to);
+            var approved = await RunAsync(to, "epoch", "approve", "epoch-1.json", "--key", $"replica-{replica}.key");
+            Assert.Contains(digest, approved, StringComparison.Ordinal);
+        }
+
+        await RunAsync(joining, "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
+    }
+
+    private Task<string> CreateAsync(string owner, string signatures)
+    {
+        Directory.CreateDirectory(_directory.File(owner));
+        _basePorts[owner] = FreePorts.BasePort(2);
+        return RunAsync(
+            owner, "member", "create", owner, "--host", "127.0.0.1", "--authority", "--signatures", signatures,
+            "--base-port", $"{_basePorts[owner]}");
+    }
+
+    private Task<string> ProvisionAsync(string owner, int replica, string[] options) => RunAsync(
+        owner, ["provision", "--genesis", "genesis.json", "--key", $"replica-{replica}.key", "--authority", "authority.key", "--signers", .. options]);
+
+    private SampleProcess StartNode(string owner) => Start(owner, Tool, "node", "--config", "replica.conf");
+
+    /// <summary>Starts an owner's signer and its program.</summary>
+    private SampleProcess Start(string owner, string program, params string[] arguments)
+    {
+        _processes.Add(new SampleProcess(Tool, _directory.File($"{owner}/production/127.0.0.1/signer"), "signer", "@signer.options"));
+        _processes.Add(new SampleProcess(program, _directory.File($"{owner}/production/127.0.0.1/node"), arguments));
+        return _processes[^1];
+    }
+
+    private void Send(string file, string from, string to)
+    {
+        Assert.DoesNotContain("secret", File.ReadAllText(_directory.File($"{from}/{file}")), StringComparison.OrdinalIgnoreCase);
+        File.Copy(_directory.File($"{from}/{file}"), _directory.File($"{to}/{file}"), overwrite: true);
+    }
+
+    private static string ValueOf(string name, string output) =>
+        output.Split('\n').Single(line => line.StartsWith($"{name}: ", StringComparison.Ordinal))[(name.Length + 2)..].Trim();
+
+    private async Task<string> RunAsync(string folder, params string[] arguments)
+    {
+        var result = await TryAsync(folder, arguments);
+        return new ProcessResult(result.ExitCode, result.Output, result.Errors).Succeeded();
+    }
+
+    private async Task<SampleResult> TryAsync(string folder, params string[] arguments)
+    {
+        // Without a terminal, approve asks no question.
+        var start = new ProcessStartInfo(Tool, arguments)
+        {
+            UseShellExecute = false,
+            WorkingDirectory = _directory.File(folder),
+            RedirectStandardInput = true,
+        };
+        using var process = new SampleProcess(start);
+        return await process.EndAsync();
+    }
+}
