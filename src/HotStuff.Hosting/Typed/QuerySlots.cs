@@ -9,9 +9,8 @@ namespace HotStuff.Hosting;
 #pragma warning disable CA1001 // The semaphores have no wait handles, so they hold no resources.
 internal sealed class QuerySlots
 {
-    public const int MaxPerAddress = 4;
-
     private const int MaxQueries = 16;
+    private const int MaxPerAddress = 4;
 
     private readonly Lock _lock = new();
     private readonly SemaphoreSlim _all = new(MaxQueries);
