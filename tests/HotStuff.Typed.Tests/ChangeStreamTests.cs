@@ -189,14 +189,14 @@ public sealed class ChangeStreamTests
         await StockAsync(2);
         await first.NumbersAsync(2);
         var position = (await new TypedClient(_chain).ChangesAsync(after: 0).FirstAsync().Soon()).Position;
-        var pages = client.Pages;
-
-        using var again = await Events.OpenAsync(host, position.ToString());
         using var foreign = await Events.OpenAsync(host, new ChangePosition(1, position.History + 1).ToString());
-
-        Assert.Equal([2], await again.NumbersAsync(1));
-        Assert.Equal(pages, client.Pages);
         Assert.Equal(HttpStatusCode.Gone, foreign.Response.StatusCode);
+
+        client.Chain = null;
+        using var again = await Events.OpenAsync(host, position.ToString());
+
+        Assert.Equal("id: " + position, await again.LineAsync());
+        Assert.Equal([2], await again.NumbersAsync(1));
     }
 
     [Fact]
