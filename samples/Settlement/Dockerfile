@@ -1,0 +1,16 @@
+# The ledger and the command line. The build context is the root of the repository.
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+WORKDIR /source
+COPY . .
+RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=false --use-current-runtime --self-contained false -o /opt/hotstuff
+RUN dotnet publish samples/Settlement -c Release --use-current-runtime --self-contained false -o /opt/settlement
+
+FROM mcr.microsoft.com/dotnet/aspnet:10.0
+COPY --from=build /opt /opt
+COPY samples/Settlement/start-company /usr/local/bin/
+RUN ln -s /opt/hotstuff/hotstuff /usr/local/bin/hotstuff && mkdir /private /public && chown app:app /private /public
+USER app
+WORKDIR /private
+# The replica uses port 8080 for its live page and metrics.
+ENV ASPNETCORE_HTTP_PORTS=5000
+ENTRYPOINT ["start-company"]

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using HotStuff.StateMachine;
+using HotStuff.Typed;
+
+namespace Settlement;
+
+// A company is identified by the public key of its authority. No command names its sender, so nobody can send one in another's name.
+public sealed record SetLimit(string Debtor, long Cents) : ICommand<Position>;
+public sealed record Pay(string Payee, long Cents) : ICommand<Payment>;
+public sealed record GetPositions : IQuery<ImmutableArray<Position>>;
+public sealed record GetPayment(Guid Id) : IQuery<Payment>;
+
+/// <summary>What a counterparty owes a company, and the most that it may owe. A negative amount is the company's own debt.</summary>
+public sealed record Position(string Company, string Counterparty, long Cents = 0, long LimitCents = 0);
+
+public sealed record Payment(Guid Id, DateTimeOffset Time, string Payer, string Payee, long Cents);
+
+public enum Problem { Invalid, OverLimit, TooManyCounterparties }
+
+/// <summary>Companies pay each other on credit. Nobody issues money, and each company decides how much each other one may owe it.</summary>
+public sealed class Ledger : TypedStateMachine
+{
+    private const long MaxCents = 1_000_000_000_000_000;
+    private const int MaxCounterparties = 100;
+
+    private readonly Table<(string Company, string Counterparty), Position> _positions = new("positions");
+    private readonly Table<Guid, Payment> _payments = new("payments");
+
+    private string Company => Caller?.Owner ?? throw new InvalidOperationException("the ledger needs a chain with authorities");
+
+    public Position Apply(SetLimit limit)
+    {
+        Refuse(!IsCounterparty(limit.Debtor) || limit.Cents is < 0 or > MaxCents, Problem.Invalid);
+        return Save(PositionOf(Company, limit.Debtor) with { LimitCents = limit.Cents });
+    }
+
+    public Payment Apply(Pay pay)
+    {
+        Refuse(!IsCounterparty(pay.Payee) || pay.Cents is < 1 or > MaxCents, Problem.Invalid);
+        var theirs = PositionOf(pay.Payee, Company);
+        Refuse(theirs.Cents + pay.Cents > theirs.LimitCents, Problem.OverLimit);
+
+        var ours = PositionOf(Company, pay.Payee);
+        Save(theirs with { Cents = theirs.Cents + pay.Cents });
+        Save(ours with { Cents = ours.Cents - pay.Cents });
+
+        // A receipt shows the result, but neither the caller nor the time, so the result has both.
+        var payment = new Payment(NewId(), Now, Company, pay.Payee, pay.Cents);
+        return _payments[payment.Id] = payment;
+    }
+
+    public ImmutableArray<Position> Query(GetPositions get) => [.. _positions.Within(Company).Select(row => row.Value)];
+
+    public Payment Query(GetPayment get) => _payments[get.Id];
+
+    protected override string? WhyDenied(ClientGrant grant, object request) => request switch
+    {
+        _ when grant.Scope.Length > 0 => "the ledger has no scopes",
+        SetLimit or Pay or GetPositions or ReadChanges => null,
+        GetPayment get when _payments.TryGetValue(get.Id, out var payment) && IsParty(grant, payment) => null,
+        _ => "this is not your company's",
+    };
+
+    protected override ChangeFilter ChangeFilterFor(ClientGrant grant) => new(
+        change => change.StartsVersion
+            || change.Caller?.Authority == grant.Owner
+            || (change.Is<Pay, Payment>(out _, out var payment) && IsParty(grant, payment)),
+        row => !row.Is<(string Company, string Counterparty), Position>("positions", out var key, out _) || key.Company == grant.Owner);
+
+    private static bool IsParty(ClientGrant grant, Payment payment) => payment.Payer == grant.Owner || payment.Payee == grant.Owner;
+
+    private bool IsCounterparty(string key) => key.Length == 64 && key.All(char.IsAsciiHexDigitLower) && key != Company;
+
+    private Position PositionOf(string company, string counterparty) =>
+        _positions.GetValueOrDefault((company, counterparty)) ?? new Position(company, counterparty);
+
+    private Position Save(Position position)
+    {
+        // Without a bound, one company could fill the state of all replicas with invented counterparties.
+        var key = (position.Company, position.Counterparty);
+        Refuse(!_positions.ContainsKey(key) && _positions.Within(key.Company).Count() >= MaxCounterparties, Problem.TooManyCounterparties);
+        return _positions[key] = position;
+    }
+}

@@ -1,0 +1,41 @@
+using System.Security.Cryptography;
+using System.Text;
+using HotStuff.Hosting;
+using HotStuff.Typed;
+using OpenTelemetry;
+using Settlement;
+
+// Each company runs this program in the folder that "hotstuff provision --program" wrote for it: see docs/several-owners.md.
+var builder = WebApplication.CreateBuilder(args);
+builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 16 * 1024);
+builder.Services.AddTypedReplica<Ledger>().AddStrictJson();
+builder.Services.AddProblemDetails();
+builder.Services.AddHealthChecks().AddHotStuffReplica();
+
+// To export metrics and traces, set OTEL_EXPORTER_OTLP_ENDPOINT=http://localhost:4317
+var telemetry = builder.Services.AddOpenTelemetry()
+    .WithMetrics(metrics => metrics.AddHotStuffInstrumentation())
+    .WithTracing(traces => traces.AddHotStuffInstrumentation());
+if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is not null)
+    telemetry.UseOtlpExporter();
+
+var app = builder.Build();
+app.UseStatusCodePages();
+app.UseRefusals<Problem>(problem => problem == Problem.Invalid ? 400 : 409);
+app.MapHealthChecks("/health");
+
+// Whoever calls this API acts as the company, so it needs a token from the company's private folder.
+if (!File.Exists("api.token"))
+    await File.WriteAllTextAsync("api.token", RandomNumberGenerator.GetHexString(64, lowercase: true));
+var authorization = Encoding.UTF8.GetBytes($"Bearer {(await File.ReadAllTextAsync("api.token")).Trim()}");
+var api = app.MapGroup("").AddEndpointFilter(async (call, next) =>
+    CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes($"{call.HttpContext.Request.Headers.Authorization}"), authorization)
+        ? await next(call)
+        : Results.Unauthorized());
+
+api.MapPost("/limits", (SetLimit limit, RequestId id, TypedClient ledger) => ledger.SendAsync(limit, id));
+api.MapPost("/payments", (Pay pay, RequestId id, TypedClient ledger) => ledger.SendWithReceiptAsync(pay, id));
+api.MapGet("/payments/{id:guid}", (Guid id, TypedClient ledger) => ledger.ReadWithReceiptAsync(new GetPayment(id)));
+api.MapGet("/positions", (TypedClient ledger) => ledger.ReadWithReceiptAsync(new GetPositions()));
+api.MapChanges("/changes");
+await app.RunAsync();

@@ -1,0 +1,82 @@
+using HotStuff.Client;
+using HotStuff.TestKit;
+using HotStuff.Typed;
+using Settlement;
+
+namespace HotStuff.Samples.Tests;
+
+/// <summary>The rules of the settlement ledger. tests/owners/run.sh runs it with real owners.</summary>
+public sealed class SettlementTests
+{
+    private static readonly string Alpha = TestAuthorities.OwnerOf("alpha");
+    private static readonly string Beta = TestAuthorities.OwnerOf("beta");
+
+    private readonly InMemoryClient _chain = new(new Settlement.Ledger());
+
+    [Fact]
+    public async Task A_company_can_pay_up_to_the_limit_that_the_payee_has_set_and_be_paid_back_without_one()
+    {
+        await As("beta").SendAsync(new SetLimit(Alpha, 100));
+
+        await As("alpha").SendAsync(new Pay(Beta, 100));
+        await RefusedAsync(Problem.OverLimit, As("alpha").SendAsync(new Pay(Beta, 1)));
+        await As("beta").SendAsync(new Pay(Alpha, 30));
+
+        Assert.Equal(new Position(Alpha, Beta, Cents: -70), Assert.Single(await As("alpha").ReadAsync(new GetPositions())));
+        Assert.Equal(new Position(Beta, Alpha, Cents: 70, LimitCents: 100), Assert.Single(await As("beta").ReadAsync(new GetPositions())));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(0)]
+    [InlineData(long.MaxValue)]
+    public async Task No_amount_takes_money_from_the_payee(long cents)
+    {
+        await As("beta").SendAsync(new SetLimit(Alpha, 100));
+        await As("alpha").SendAsync(new Pay(Beta, 1));
+
+        await RefusedAsync(Problem.Invalid, As("alpha").SendAsync(new Pay(Beta, cents)));
+    }
+
+    [Fact]
+    public async Task A_third_company_can_neither_use_the_credit_of_another_nor_read_or_block_its_payment()
+    {
+        await As("beta").SendAsync(new SetLimit(Alpha, 100));
+
+        await RefusedAsync(Problem.OverLimit, As("gamma").SendAsync(new Pay(Beta, 5), "invoice-1"));
+        var payment = await As("alpha").SendAsync(new Pay(Beta, 5), "invoice-1");
+
+        Assert.Equal(payment, await As("beta").ReadAsync(new GetPayment(payment.Id)));
+        var denial = await Assert.ThrowsAsync<HotStuffClientException>(() => As("gamma").ReadAsync(new GetPayment(payment.Id)));
+        Assert.Equal(ClientFailure.Denied, denial.Reason);
+    }
+
+    [Fact]
+    public async Task A_company_sees_only_its_own_payments_and_positions_in_the_change_feed()
+    {
+        await As("beta").SendAsync(new SetLimit(Alpha, 100));
+        await As("alpha").SendAsync(new Pay(Beta, 5));
+
+        var seenByAlpha = await As("alpha").ChangesAsync(after: 0).Take(2).ToListAsync().Soon();
+        var seenByGamma = await As("gamma").ChangesAsync(after: 0).Take(2).ToListAsync().Soon();
+
+        Assert.Equal([true, false], seenByAlpha.Select(change => change.IsHidden));
+        Assert.Equal(["payments", "positions"], seenByAlpha[1].Rows!.Select(row => row.Table).Order(StringComparer.Ordinal));
+        Assert.All(seenByGamma, change => Assert.True(change.IsHidden));
+    }
+
+    [Fact]
+    public async Task A_company_cannot_fill_the_state_with_invented_counterparties()
+    {
+        for (var i = 0; i < 100; i++)
+            await As("gamma").SendAsync(new SetLimit($"{i:x64}", 1));
+
+        await RefusedAsync(Problem.TooManyCounterparties, As("gamma").SendAsync(new SetLimit(Alpha, 1)));
+        await As("beta").SendAsync(new SetLimit(Alpha, 1));
+    }
+
+    private static async Task RefusedAsync(Problem problem, Task call) =>
+        Assert.Equal(problem.ToString(), (await Assert.ThrowsAsync<RefusedException>(() => call)).Code);
+
+    private TypedClient As(string company) => new(_chain.As(company));
+}
