@@ -206,6 +206,25 @@ public sealed class IndexTests
     }
 
     [Fact]
+    public async Task A_row_that_cannot_be_read_does_not_stop_the_version_of_an_index_and_can_be_removed()
+    {
+        Action<Table<int, Label>> work = labels => labels[1] = labels[2] = new Label("a") with { Text = "" };
+        await using var chain = new InMemoryClient(new Labels(labels => work(labels)));
+        await new TypedClient(chain).SendAsync(new Do());
+
+        chain.Version = 2;
+        work = labels =>
+        {
+            Assert.Empty(labels.By(Labels.ByText));
+            Assert.True(labels.Remove(1));
+            labels[2] = new Label("b");
+            Assert.Equal(2, Assert.Single(labels.By(Labels.ByText)).Key);
+        };
+
+        await new TypedClient(chain).SendAsync(new Do());
+    }
+
+    [Fact]
     public async Task Index_entries_have_their_documented_bytes_and_are_no_rows_of_the_change_feed()
     {
         using var register = new Register(Mail);
@@ -274,6 +293,27 @@ public sealed class IndexTests
         public override int LatestVersion => 2;
 
         public string Apply(Do command) => $"{_people[1] = _people[2] = new Person("twin")}";
+    }
+
+    /// <summary>A with expression skips the check, and reading the row does not.</summary>
+    private sealed record Label(string Text)
+    {
+        public string Text { get; init; } = Text.Length > 0 ? Text : throw new ArgumentException("The text is empty.", nameof(Text));
+    }
+
+    private sealed class Labels(Action<Table<int, Label>> work) : TypedStateMachine
+    {
+        public static readonly TableIndex<string, Label> ByText = new("text", label => label.Text, since: 2);
+
+        private readonly Table<int, Label> _labels = new("labels", ByText);
+
+        public override int LatestVersion => 2;
+
+        public string Apply(Do command)
+        {
+            work(_labels);
+            return "";
+        }
     }
 
     private sealed class WithSince : TypedStateMachine

@@ -72,6 +72,21 @@ public sealed class TableTests
     }
 
     [Theory]
+    [InlineData(1, 64, true)]
+    [InlineData(1, 65, false)]
+    [InlineData(2, 64, true)]
+    [InlineData(2, 65, false)]
+    public void A_row_is_stored_only_if_it_is_shallow_enough_to_be_read(int format, int depth, bool isStored)
+    {
+        var nested = JsonElement.Parse(new string('[', depth - 1) + new string(']', depth - 1));
+        var machine = new OneTable<int, ImmutableArray<JsonElement>>(rows => rows[1] = [nested]);
+
+        var answer = machine.Run(Machines.Command(1, "Do", "{}"), format: format);
+
+        Assert.Equal(isStored ? AnswerKind.Answer : AnswerKind.Failed, (AnswerKind)answer[0]);
+    }
+
+    [Theory]
     [InlineData("2030-01-01T10:00:00Z", true)]
     [InlineData("2030-01-01T10:00:00-02:00", true)]
     [InlineData("2030-01-01T10:00:00", false)]

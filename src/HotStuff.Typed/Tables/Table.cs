@@ -179,7 +179,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             return;
         foreach (var (key, json) in State.Scan(_prefix, _countKey))
         {
-            var row = RowOf(json);
+            var row = ReadableRowOf(json);
             foreach (var index in added)
                 index.AddStored(State, key.AsSpan(_prefix.Length), row);
         }
@@ -203,6 +203,19 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     private TRow RowOf(byte[] json) => JsonSerializer.Deserialize(json, Json)!;
 
+    // A constructor can reject a row that a with expression has written. No index has such a row, and it must not stop the replicas.
+    private object? ReadableRowOf(byte[] json)
+    {
+        try
+        {
+            return RowOf(json);
+        }
+        catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
+        {
+            return null;
+        }
+    }
+
     private KeyValuePair<TKey, TRow> RowAt(StoredIndex index, byte[] entry)
     {
         byte[] key = [.. _prefix, .. index.RowKeyOf(entry)];
@@ -219,7 +232,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         var active = _indexes.Length == 0 ? _indexes : Array.FindAll(_indexes, IsActive);
         if (active.Length == 0)
             return [];
-        var before = State.Find(key) is { } stored ? (object?)RowOf(stored) : null;
+        var before = State.Find(key) is { } stored ? ReadableRowOf(stored) : null;
         // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
         var after = json is null ? null : (object?)RowOf(json);
         var updates = new IndexUpdate[active.Length];
