@@ -4,10 +4,27 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace HotStuff.Typed.Tests;
 
-[Trait("Run", "long")]
 public sealed class DivergenceTests
 {
     [Fact]
+    public void A_write_that_changes_nothing_is_no_divergence()
+    {
+        Assert.Equal(ChecksumOf(_ => 0), ChecksumOf(rows => rows[1] = 1));
+        Assert.Equal(ChecksumOf(_ => 0), ChecksumOf(rows => rows.Remove(rows[2] = 2)));
+        Assert.NotEqual(ChecksumOf(_ => 0), ChecksumOf(rows => rows[1] = 2));
+
+        static uint ChecksumOf(Func<Table<int, int>, object?> second)
+        {
+            var commands = new Queue<Func<Table<int, int>, object?>>([rows => rows[1] = 1, second]);
+            var machine = new OneTable<int, int>(rows => commands.Dequeue()(rows));
+            machine.Run(Machines.Command(1, "Do", "{}"), format: 1);
+            machine.Run(Machines.Command(2, "Do", "{}"), format: 1);
+            return ((IStoredMachine)machine).TakeWritesChecksum();
+        }
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
     public async Task A_replica_that_writes_another_row_reports_it_and_a_restart_with_the_right_program_repairs_its_state_on_disk()
     {
         var odd = 1;

@@ -49,6 +49,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     public IEntryCursor? OpenChanges() => _changes?.OpenCursor();
 
     /// <summary>Adds the command's writes and removals to a <see cref="Checksum"/>, in the order of their keys.</summary>
+    /// <remarks>Those that change nothing are left out, because a correct program may skip them.</remarks>
     public uint AppendChanges(uint checksum)
     {
         using var change = OpenChanges();
@@ -56,6 +57,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             return checksum;
         for (change.Seek([]); change.IsValid; change.Next())
         {
+            var existed = Entries.TryGet(change.Key, out var before);
+            if (change.IsRemoval ? !existed : existed && before.SequenceEqual(change.Value))
+                continue;
             checksum = Checksum.Append(checksum, change.Key);
             if (!change.IsRemoval)
                 checksum = Checksum.Append(checksum, change.Value);
