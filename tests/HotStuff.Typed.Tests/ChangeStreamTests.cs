@@ -107,6 +107,22 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public async Task A_stream_resumes_at_a_position_that_was_issued_under_another_filter()
+    {
+        var chain = new InMemoryClient(new Members.Accounts());
+        await using var host = await WebHost.StartAsync(chain.As("alpha"));
+        using var other = await Events.OpenAsync(host);
+        await new TypedClient(chain.As("beta")).SendAsync(new Members.Open("b"));
+        await new TypedClient(chain.As("beta")).SendAsync(new Members.Open("c"));
+        await other.NumbersAsync(2);
+        var unfiltered = await new TypedClient(chain).ChangesAsync(after: 0).FirstAsync().Soon();
+
+        using var events = await Events.OpenAsync(host, unfiltered.Position.ToString());
+
+        Assert.Equal([2], await events.NumbersAsync(1));
+    }
+
+    [Fact]
     public async Task A_command_with_line_breaks_stays_one_event_with_its_rows()
     {
         await using var host = await WebHost.StartAsync(_chain);

@@ -94,10 +94,9 @@ internal sealed class SharedFeed
     }
 
     /// <summary>
-    /// Returns the page with the next change, or else a task that ends when there may be one. If both are null, the stream is not within
-    /// the kept pages and must read from the replicas.
+    /// Returns the page with the next change, or else a task that ends when there may be one. If both are null, the stream must read from
+    /// the replicas. Only they can tell whether a position that differs from the kept one is of another history or of another filter.
     /// </summary>
-    /// <exception cref="ChangesGoneException">The position belongs to another history.</exception>
     public (EventPage? Page, Task? Changed) FindAfter(ChangePosition position)
     {
         lock (_lock)
@@ -107,9 +106,7 @@ internal sealed class SharedFeed
             var index = _pages.FindLastIndex(page => page.After <= position.Number);
             if (index < 0 || position.Number >= _pages[index].Last.Number)
                 return (null, _changed.Task);
-            return Agree(position, KeptPosition(position.Number)!.Value)
-                ? (_pages[index], null)
-                : throw ChangesGoneException.OtherHistory($"the chain has a different change {position.Number}");
+            return Agree(position, KeptPosition(position.Number)!.Value) ? (_pages[index], null) : (null, null);
         }
     }
 
