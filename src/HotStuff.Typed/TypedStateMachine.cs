@@ -160,8 +160,12 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => AddTimer(at, command);
 
     /// <summary>Sets a timer like <see cref="Schedule"/>, and returns the id that <see cref="CancelTimer"/> needs.</summary>
-    protected TimerId ScheduleCancelable<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) =>
-        new(DateTimeOffset.FromUnixTimeMilliseconds(AddTimer(at, command)), _clock.Timers);
+    protected TimerId ScheduleCancelable<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command)
+    {
+        // The due time is rounded up to a millisecond, and must still fit into a DateTimeOffset.
+        var latest = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+        return new(DateTimeOffset.FromUnixTimeMilliseconds(AddTimer(at < latest ? at : latest, command)), _clock.Timers);
+    }
 
     /// <summary>Cancels a timer; false if it has already run or been canceled.</summary>
     protected bool CancelTimer(TimerId timer)

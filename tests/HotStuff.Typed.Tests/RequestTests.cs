@@ -94,6 +94,14 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public async Task A_timer_for_the_latest_possible_time_can_be_set_and_canceled()
+    {
+        await _office.SendAsync(new Remind("never", Seconds: int.MaxValue));
+
+        Assert.True(await _office.SendAsync(new Forget("never")));
+    }
+
+    [Fact]
     public async Task A_client_cannot_send_the_command_of_a_timer()
     {
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => _office.SendAsync(new Ring("early", 0)));

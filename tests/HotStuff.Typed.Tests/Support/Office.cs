@@ -31,8 +31,9 @@ public sealed class Office(long maxResponseBytes = 1 << 30, int migratedRows = 1
 
     public void Apply(Remind remind)
     {
+        var due = remind.Seconds == int.MaxValue ? DateTimeOffset.MaxValue : Now.AddSeconds(remind.Seconds);
         for (var i = 0; i < remind.Times; i++)
-            _timers[remind.Name] = ScheduleCancelable(Now.AddSeconds(remind.Seconds), new Ring(remind.Name, remind.Bytes));
+            _timers[remind.Name] = ScheduleCancelable(due, new Ring(remind.Name, remind.Bytes));
     }
 
     public bool Apply(Forget forget) => CancelTimer(_timers[forget.Name]) && _timers.Remove(forget.Name);
