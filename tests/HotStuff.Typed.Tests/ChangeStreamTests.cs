@@ -131,9 +131,24 @@ public sealed class ChangeStreamTests
 
         using var events = await Events.OpenAsync(host, "0");
 
-        Assert.Equal(("id: 0", "event: Stock"), (await events.LineAsync(), await events.LineAsync()));
+        Assert.Equal("event: Stock", await events.LineAsync());
         var data = JsonElement.Parse((await events.LineAsync())!["data: ".Length..]);
         Assert.Equal("tea", data.GetProperty("rows")[0].GetProperty("key").GetString());
+    }
+
+    [Fact]
+    public async Task In_format_1_a_stream_from_a_position_has_only_the_released_lines_and_keys()
+    {
+        _chain.TypedFormat = 1;
+        await using var host = await WebHost.StartAsync(_chain);
+        await StockAsync(1);
+
+        using var events = await Events.OpenAsync(host, "0");
+
+        Assert.Equal("event: Stock", await events.LineAsync());
+        var data = JsonElement.Parse((await events.LineAsync())!["data: ".Length..]);
+        Assert.Equal(["height", "time", "command", "answer"], data.EnumerateObject().Select(member => member.Name));
+        Assert.Equal("id: 1", await events.LineAsync());
     }
 
     [Fact]
@@ -211,7 +226,7 @@ public sealed class ChangeStreamTests
         client.Chain = null;
         using var again = await Events.OpenAsync(host, position.ToString());
 
-        Assert.Equal("id: " + position, await again.LineAsync());
+        Assert.Equal("event: Stock", await again.LineAsync());
         Assert.Equal([2], await again.NumbersAsync(1));
     }
 

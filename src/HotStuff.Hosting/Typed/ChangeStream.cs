@@ -79,7 +79,10 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
                 ? limits.Opening.RunAsync(address, () => feed.OpenAfterAsync(position, _ended), _ended)
                 : feed.OpenAtEndAsync(_ended);
             await KeepAliveAsync(opening, MaxCheck);
-            await FollowAsync(feed, await opening);
+            var reader = await opening;
+            // A subscriber that has named no position needs one to reconnect with.
+            await WriteAsync(after is null && reader.Position is { } start ? EventPage.IdOf(start, _client) : []);
+            await FollowAsync(feed, reader);
         }
         catch (HotStuffException exception) when (Problems.Of<RefusalKind>(exception, _ => 409) is { } problem)
         {
@@ -96,7 +99,6 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
     private async Task FollowAsync(SharedFeed feed, ChangeReader own)
     {
         var position = own.Position;
-        await WriteAsync(position is { } first ? EventPage.IdOf(first, _client) : ":\n\n"u8.ToArray());
         while (true)
         {
             var (page, changed) = position is { } known ? feed.FindAfter(known) : default;

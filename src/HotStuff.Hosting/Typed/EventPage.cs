@@ -20,15 +20,16 @@ internal sealed class EventPage
         _positions = [.. changes.Select(change => change.Position)];
         _ends = new int[changes.Count];
         var text = new ArrayBufferWriter<byte>();
+        var hasPositions = MayHavePositions(client);
         foreach (var (index, change) in changes.Index())
         {
             Encoding.UTF8.GetBytes($"event: {change.Name}\ndata: ", text);
-            WriteData(change, text);
+            WriteData(change, hasPositions, text);
             Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\nid: {change.Number}\n\n"), text);
             _ends[index] = text.WrittenCount;
         }
 
-        if (MayHavePositions(client))
+        if (hasPositions)
             text.Write(IdOf(Last, client));
         _text = text.WrittenSpan.ToArray();
     }
@@ -51,7 +52,7 @@ internal sealed class EventPage
     // With typed format 1, a browser may reconnect to a host of data format 3, whose status 400 would close the stream permanently.
     private static bool MayHavePositions(IHotStuffClient client) => client is not IKnownEpochs { TypedFormat: 1 };
 
-    private static void WriteData(Change change, IBufferWriter<byte> text)
+    private static void WriteData(Change change, bool hasPosition, IBufferWriter<byte> text)
     {
         using var json = new Utf8JsonWriter(text);
         json.WriteStartObject();
@@ -59,7 +60,8 @@ internal sealed class EventPage
         json.WriteString("time", change.Time);
         WriteJson(json, "command", change.Command.Span);
         WriteJson(json, "answer", change.Answer.Span);
-        json.WriteString("position", change.Position.ToString());
+        if (hasPosition)
+            json.WriteString("position", change.Position.ToString());
         if (change.Version is { } version)
             json.WriteNumber("version", version);
         if (change.IsFromTimer)
