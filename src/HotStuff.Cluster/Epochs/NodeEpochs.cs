@@ -125,7 +125,7 @@ internal sealed class NodeEpochs
     [
         .. Known.LinkedIn(_current.Epoch)
             .Where(validator => validator.Replica != _self)
-            .Select(Addresses.Present)
+            .Select(validator => Addresses.PresentAmong(validator, _current.Validators.Concat(Known.Chain.Latest.Validators)))
             .Select(PeerAddressOf),
     ];
 
