@@ -136,7 +136,10 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
             {
                 Epochs = connection.Epochs,
                 WhyOutdated = connection.WhyOutdated(replicas),
-                WithoutEpochs = [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
+                // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
+                WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands
+                    ? []
+                    : [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
                     .. next.Configuration.Validators.Zip(followers, (validator, status) => new Follower(validator, status))

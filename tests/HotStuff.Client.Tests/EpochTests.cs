@@ -142,6 +142,18 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
+    public async Task A_replica_that_looks_like_format_1_blocks_epochs_only_on_a_chain_that_format_1_can_open()
+    {
+        // The fake replicas exchange no addresses, which is how a client recognizes format 1.
+        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
+
+        var status = await HotStuffClient.AskStatusAsync(
+            new ClientOptions { Genesis = cluster.Genesis }, includeDigest: false, TimeSpan.FromSeconds(20)).Soon();
+
+        Assert.Equal(isSigned, status.WhyNoEpoch is null);
+    }
+
+    [Fact]
     public async Task A_new_member_of_a_pending_epoch_reports_how_far_it_has_followed()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
