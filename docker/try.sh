@@ -112,7 +112,7 @@ $engine start "$(container replica-2)" > /dev/null
 holds "it catches up" within caught_up replica-2
 epoch() { $compose -p $project run --rm -T operator epoch "$@"; }
 epoch draft --genesis /keys/genesis.json --replace 3 --hosts replica-4 --out /keys/next.json
-epoch approve /keys/next.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
+epoch approve /keys/next.json --genesis /keys/genesis.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
 $compose -p $project run --rm -T keys > "$log" 2>&1 || tail -20 "$log"
 # The epoch does not change yet, but the other replicas now accept connections from the new one.
 epoch submit /keys/next.json --genesis /keys/genesis.json
