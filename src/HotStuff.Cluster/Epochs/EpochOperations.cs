@@ -15,6 +15,11 @@ internal sealed class EpochOperations(
 
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
+    private readonly Lock _inviting = new();
+
+    // The latest invitation that more than f replicas have approved.
+    private EpochConfiguration? _backed;
+
     public string KeyFile =>
         signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
 
@@ -91,7 +96,7 @@ internal sealed class EpochOperations(
                 .ToList();
             if (absent.Count > 0)
             {
-                consensus.Tell(new Invite(next.Configuration));
+                TryInvite(next, current, consensus);
                 return $"{string.Join(", ", absent.Select(validator => validator.Replica))} must follow the chain first: "
                     + "start with this file, and wait until it is connected";
             }
@@ -104,15 +109,34 @@ internal sealed class EpochOperations(
             }
 
             // Shows the change as pending until a quorum has committed it.
-            consensus.Tell(new Invite(next.Configuration));
+            TryInvite(next, current, consensus);
             consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
             return null;
         }
 
         if (!next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
             return problem;
-        consensus.Tell(new Invite(next.Configuration));
+        if (!TryInvite(next, current, consensus))
+            return $"{problem}; another change is pending, and this one needs {current.Committee.MaxFaulty + 1} approvals to replace it";
         return MissingKeys(next) is { } keys ? $"{problem}; {keys}" : problem;
+    }
+
+    /// <summary>
+    /// Makes a draft the pending one. Faulty replicas alone cannot replace a draft that an honest one has approved with others, or they
+    /// could keep its new replicas from ever connecting.
+    /// </summary>
+    private bool TryInvite(NextEpoch next, EpochConfiguration current, IActorRef consensus)
+    {
+        var isBacked = next.ApprovedBy(current).Count > current.Committee.MaxFaulty;
+        lock (_inviting)
+        {
+            if (isBacked)
+                _backed = next.Configuration;
+            else if (_backed is { } backed && backed.Epoch == next.Configuration.Epoch && !next.Describes(backed))
+                return false;
+            consensus.Tell(new Invite(next.Configuration));
+            return true;
+        }
     }
 
     private bool IsConnected(Validator joining) => ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));

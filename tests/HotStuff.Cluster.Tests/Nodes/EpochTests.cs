@@ -49,6 +49,24 @@ public sealed class EpochTests
     }
 
     [Fact]
+    public async Task One_replica_cannot_replace_a_pending_change_that_a_quorum_has_approved()
+    {
+        await using var nodes = new TestNodes(4);
+        await nodes.StartAsync(0, Settings);
+        var node = nodes.Nodes[0];
+        var admission = nodes.Draft(node.Configuration, 0, 1, 2, 3, 4);
+        var rival = nodes.Unapproved(nodes.Draft(node.Configuration, 0, 1, 2, 3, 5));
+        const string Refusal = "another change is pending";
+        Assert.DoesNotContain(Refusal, node.Propose(rival), StringComparison.Ordinal);
+
+        Assert.Contains("r4 must follow the chain first", node.Propose(admission), StringComparison.Ordinal);
+
+        Assert.Contains(Refusal, node.Propose(rival), StringComparison.Ordinal);
+        Assert.DoesNotContain(Refusal, node.Propose(nodes.Unapproved(admission)), StringComparison.Ordinal);
+        await Eventually.Holds(() => ((IEpochNode)node).Neighbours.Next is { } pending && admission.Describes(pending));
+    }
+
+    [Fact]
     [Trait("Run", "long")]
     public async Task The_next_epoch_does_not_wait_long_for_a_replica_that_died_before_it_began()
     {
