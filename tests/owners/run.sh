@@ -194,6 +194,7 @@ send service.grant alpha gamma
 succeeds gamma hotstuff grant "${company[gamma]}" --authority authority.key --name admin --rights administer --until 2099-01-01 \
   --genesis genesis.json
 fails gamma hotstuff revoke service.grant --client-key authority.key --grant admin.grant --genesis genesis.json
+says 'only its administrators can revoke it'
 pay alpha 200 beta 100
 
 step "gamma cannot stop alpha's node, and pausing its own stops nobody"
@@ -201,6 +202,7 @@ as alpha cp production/operator/ca.pem alpha-ca.pem
 send alpha-ca.pem alpha gamma
 operator=(--certificate production/operator/operator.pem --certificate-key production/operator/operator.key)
 fails gamma hotstuff pbm "127.0.0.1:$(port_of alpha 400)" --trust alpha-ca.pem "${operator[@]}" hotstuff kill
+says 'closed the connection'
 succeeds gamma hotstuff pbm "127.0.0.1:$(port_of gamma 400)" --trust production/operator/ca.pem "${operator[@]}" hotstuff pause
 pay alpha 200 beta 100
 succeeds gamma hotstuff pbm "127.0.0.1:$(port_of gamma 400)" --trust production/operator/ca.pem "${operator[@]}" hotstuff resume
@@ -223,10 +225,13 @@ digest=$(digest_in_said)
 succeeds gamma hotstuff epoch draft --genesis genesis.json --state-machine-version 2 --authorities "${company[gamma]}"
 succeeds gamma hotstuff epoch approve epoch-1.json --key replica-3.key --yes
 fails gamma hotstuff epoch submit epoch-1.json --genesis genesis.json
+says '1 of 3 required approvals'
 send epoch-1.json gamma beta
 succeeds beta hotstuff epoch review epoch-1.json --genesis genesis.json
 says 'becomes the only authority'
+says 'beta loses its authority'
 fails beta hotstuff epoch approve epoch-1.json --key replica-1.key --genesis genesis.json --digest "$digest"
+says 'nothing was signed'
 
 step 'activate version 2 without gamma'
 approve epoch-1.json "$digest" alpha alpha beta delta
@@ -239,6 +244,7 @@ succeeds alpha hotstuff epoch draft --genesis genesis.json --add-member epsilon.
 succeeds alpha hotstuff epoch approve epoch-2.json --key replica-0.key --yes
 # One approval only announces the change.
 fails alpha hotstuff epoch submit epoch-2.json --genesis genesis.json
+says 'r4 may follow the chain now'
 send epoch-2.json alpha epsilon
 succeeds epsilon hotstuff member check epoch-2.json
 digest=$(digest_in_said)
@@ -260,6 +266,7 @@ send gamma.member.json gamma alpha
 succeeds alpha hotstuff epoch draft --genesis genesis.json --remove-member gamma.member.json
 approve epoch-3.json "$(digest_in_said)" alpha alpha beta delta epsilon
 fails gamma hotstuff revoke service.grant --client-key authority.key --grant admin.grant --genesis genesis.json
+says 'no authority of this epoch'
 pay alpha 200 beta 100
 is_owed beta alpha 3000
 
