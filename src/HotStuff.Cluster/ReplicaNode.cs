@@ -93,6 +93,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     EpochNeighbours IEpochNode.Neighbours => _epochOperations.Neighbours;
 
+    IReadOnlyList<Founder> IEpochNode.Founders => Genesis.Founders;
+
     private ILoggingAdapter Log => _opened.System.Log;
 
     /// <summary>Starts a node; it is serving clients on return.</summary>

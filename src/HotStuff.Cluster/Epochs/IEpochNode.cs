@@ -12,6 +12,8 @@ internal interface IEpochNode : IOperatedNode
 
     EpochNeighbours Neighbours { get; }
 
+    IReadOnlyList<Founder> Founders => [];
+
     /// <summary>Approves a next epoch with the replica's identity key.</summary>
     /// <remarks>A new key share may be stored next to the epoch's <paramref name="file"/>.</remarks>
     /// <returns>The approved epoch, and its new key file if one was created.</returns>

@@ -13,14 +13,15 @@ internal static class EpochReview
         + $"digest {next.Digest}";
 
     /// <summary>Lists the differences. Warnings come last, so that a long list cannot scroll them off the screen.</summary>
-    public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next)
+    public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<Founder> founders)
     {
+        var losses = founders.Select(founder => founder.LossIn(current, next)).OfType<string>();
         var differences = Differences(PlainTerms.Of(current), PlainTerms.Of(next), next);
         return
         [
             $"changes from epoch {current.Epoch.Number}:{(differences.Count == 0 ? " none" : "")}",
             .. differences.Select(difference => $"  {difference}"),
-            .. EpochWarnings.Of(current, next).Select(warning => $"warning: {warning}"),
+            .. EpochWarnings.Of(current, next).Concat(losses).Select(warning => $"warning: {warning}"),
         ];
     }
 

@@ -55,6 +55,9 @@ public sealed class Genesis
 
     internal EpochTerms Terms { get; }
 
+    /// <summary>Empty unless the file was assembled from member files.</summary>
+    internal IReadOnlyList<Founder> Founders { get; init; } = [];
+
     /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(

@@ -63,15 +63,11 @@ internal static class GenesisFile
     {
         var fields = JsonFields.Parse(file, content);
         var terms = DecodeTerms(fields, Committee.MaxSize - 1);
-        if (fields.Has(Members))
-        {
-            fields.Objects(Members, 1, Committee.MaxSize);
-            if (terms.Validators.All(validator => validator.ShareKey.Length == 0))
-                throw new ConfigurationProblemException($"{file}: the key ceremony is unfinished; hotstuff member check continues it");
-        }
-
+        var members = fields.Has(Members) ? fields.Objects(Members, 1, Committee.MaxSize) : [];
+        if (members.Count > 0 && terms.Validators.All(validator => validator.ShareKey.Length == 0))
+            throw new ConfigurationProblemException($"{file}: the key ceremony is unfinished; hotstuff member check continues it");
         fields.NoOthers();
-        return new Genesis(file, terms);
+        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] };
     }
 
     /// <summary>Decodes the JSON keys that all epochs have, without validating the values.</summary>

@@ -107,14 +107,14 @@ internal sealed class EpochPalette : ICommandPalette
     {
         var file = PathOf(node, arguments.Operand!);
         var current = node.Configuration;
-        return CommandResult.Lines(Describe(file, Load(file, current), current));
+        return CommandResult.Lines(Describe(file, Load(file, current), current, node.Founders));
     }
 
-    private static string[] Describe(string file, NextEpoch next, EpochConfiguration current) =>
+    private static string[] Describe(string file, NextEpoch next, EpochConfiguration current, IReadOnlyList<Founder> founders) =>
     [
         EpochReview.Headline(file, next),
         EpochReview.ApprovedBy(next, current),
-        .. EpochReview.Changes(current.Terms, next.Configuration.Terms),
+        .. EpochReview.Changes(current.Terms, next.Configuration.Terms, founders),
     ];
 
     private static CommandResult Approve(IEpochNode node, CommandArguments arguments)
@@ -133,7 +133,7 @@ internal sealed class EpochPalette : ICommandPalette
             ? []
             : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
-            [.. made, .. Describe(file, next, current)],
+            [.. made, .. Describe(file, next, current, node.Founders)],
             next.Problem(current) ?? "no approval is missing: 'epoch submit' starts the epoch");
     }
 

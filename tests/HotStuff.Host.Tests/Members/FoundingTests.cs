@@ -197,6 +197,33 @@ public sealed class FoundingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_review_names_the_owners_when_a_draft_removes_the_replica_of_one_and_the_authority_of_another()
+    {
+        await _owners.FoundAsync();
+        var genesis = Genesis.Load(_owners.Genesis);
+        var current = EpochConfiguration.Of(genesis);
+        var withoutAlpha = new MemberDraft([], [Member.Load(_owners.MemberFileOf("alpha"))]).AddTo(current.Limits);
+        var next = NextEpoch.Draft(current, [.. current.Validators.Where(validator => validator.Replica.Index != 2)], limits: withoutAlpha);
+
+        var review = EpochReview.Changes(current.Terms, next.Configuration.Terms, genesis.Founders);
+
+        Assert.Contains("warning: alpha loses its authority, although its replica r0 stays", review);
+        Assert.Contains("warning: delta loses its replica r2, but keeps its authority", review);
+    }
+
+    [Fact]
+    public async Task A_member_cannot_leave_with_a_decoy_for_its_authority()
+    {
+        await _owners.FoundAsync();
+        await _owners.CreateAsync("decoy", null, "--authority");
+        var leaving = new MemberDraft([], [Member.Load(_owners.MemberFileOf("decoy"))]);
+
+        var problem = Assert.Throws<ProblemException>(() => leaving.AddTo(Genesis.Load(_owners.Genesis).Limits));
+
+        Assert.Contains("the chain lacks the authority", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_draft_admits_and_removes_an_owner_together_with_its_authority()
     {
         await _owners.FoundAsync();

@@ -88,7 +88,7 @@ internal sealed class EpochApproveCommand : HostCommand
         Console.Out.WriteLine(EpochReview.Headline(Printable.Of(file), next));
         var terms = next.Configuration.Terms;
         Terminal.Lines(previous.Configuration is { } current
-            ? EpochReview.Changes(current.Terms, terms)
+            ? EpochReview.Changes(current.Terms, terms, previous.Founders)
             : [.. EpochReview.AllTerms(terms), $"warning: the changes cannot be listed, so check every term: {previous.WhyUnknown}"]);
         return previous.Configuration;
     }

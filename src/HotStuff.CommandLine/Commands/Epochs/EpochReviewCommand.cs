@@ -26,7 +26,7 @@ internal sealed class EpochReviewCommand : HostCommand
         var current = previous.Configuration ?? throw new ProblemException(previous.WhyUnknown);
         Console.Out.WriteLine(EpochReview.Headline(Printable.Of(file), next));
         Console.Out.WriteLine(EpochReview.ApprovedBy(next, current));
-        Terminal.Lines(EpochReview.Changes(current.Terms, next.Configuration.Terms));
+        Terminal.Lines(EpochReview.Changes(current.Terms, next.Configuration.Terms, previous.Founders));
         return ExitCode.Ok;
     }
 }

@@ -12,6 +12,9 @@ namespace HotStuff.CommandLine;
 /// <param name="WhyUnknown">The reason, in one line.</param>
 internal sealed record PreviousEpoch(EpochConfiguration? Configuration, string WhyUnknown = "")
 {
+    /// <summary>The owners that the reviewer's genesis file names.</summary>
+    public IReadOnlyList<Founder> Founders { get; private init; } = [];
+
     /// <summary>Contacts the replicas only if the genesis file does not describe the epoch.</summary>
     /// <exception cref="ProblemException">The draft cannot follow the epoch.</exception>
     public static async Task<PreviousEpoch> FindAsync(
@@ -41,7 +44,7 @@ internal sealed record PreviousEpoch(EpochConfiguration? Configuration, string W
 
         return EpochRules.WhyNot(previous, next.Configuration) is { } wrong
             ? throw ProblemException.Usage($"{file}: {wrong}")
-            : new PreviousEpoch(previous);
+            : new PreviousEpoch(previous) { Founders = options.Genesis.Founders };
     }
 
     private static PreviousEpoch Unknown(Epoch epoch, string why) => new(null, $"epoch {epoch.Number} could not be verified: {why}");

@@ -60,6 +60,9 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
                 : limits;
         }
 
+        // A leaving member could sign a new file with a decoy, so that its real authority stays.
+        if (Leaving.FirstOrDefault(member => member.Authority is { } key && !authorities.Keys.Contains(key)) is { } decoy)
+            throw ProblemException.Usage($"the chain lacks the authority in the file of {decoy.Name}; use the file with which it joined");
         var keys = authorities.Keys.Except(AuthoritiesOf(Leaving)).Concat(AuthoritiesOf(Joining));
         return limits with { Authorities = PublicKeys.ReadAuthorities("the next epoch's list of authorities", string.Join(',', keys)) };
     }
