@@ -2,7 +2,7 @@
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
-#     tests/released/run.sh            commits 3908e13 and beb443a, all replicas, with epoch changes: 5 minutes
+#     tests/released/run.sh            commits 3908e13, beb443a and c5f6b398, all replicas, with epoch changes
 #     tests/released/run.sh --short    commit 3908e13, one replica: a minute
 #
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
@@ -143,11 +143,13 @@ start 3 "$new"
 wait_for 3
 end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
 
-begin beb443a
-change_epoch "$old" 1 shuffled
-replace_all "$new"
-replace 3 "$new" --empty
-change_epoch "$new" 2 reputation
-replace_all "$old"
-change_epoch "$old" 3 shuffled
-end 'beb443a was upgraded and rolled back, with epoch changes in between'
+for commit in beb443a c5f6b398; do
+  begin "$commit"
+  change_epoch "$old" 1 shuffled
+  replace_all "$new"
+  replace 3 "$new" --empty
+  change_epoch "$new" 2 reputation
+  replace_all "$old"
+  change_epoch "$old" 3 shuffled
+  end "$commit was upgraded and rolled back, with epoch changes in between"
+done
