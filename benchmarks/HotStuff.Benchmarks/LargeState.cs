@@ -34,7 +34,7 @@ internal sealed class LargeState : IDisposable
         Random.Shared.NextBytes(_value);
         var disk = new RocksDisk(_directory.FullName, cacheBytes: 512 << 20);
         _stored = isOnDisk ? new StoredState(new(_state, Chain, _store, disk, IsOnDisk: true)) : null;
-        _stored?.Start(() => { });
+        _stored?.Start(Height.Genesis);
     }
 
     public static int Run(string[] arguments)
@@ -89,6 +89,8 @@ internal sealed class LargeState : IDisposable
             var started = Stopwatch.GetTimestamp();
             _state.Execute(block);
             _stored?.AfterBlock(block);
+            if (_stored?.TakePause() is { Ticks: > 0 } pause)
+                Thread.Sleep(pause);
             var took = Stopwatch.GetElapsedTime(started);
             (all, longest) = (all + took, took > longest ? took : longest);
         }
@@ -100,7 +102,7 @@ internal sealed class LargeState : IDisposable
     private void Checkpoint(string name)
     {
         var started = Stopwatch.GetTimestamp();
-        using var snapshot = _stored!.BeginSnapshot(CancellationToken.None);
+        using var snapshot = _stored!.BeginSnapshot(CancellationToken.None).Snapshot;
         var pause = Stopwatch.GetElapsedTime(started);
         using var writer = _store.Snapshots.Begin(_state.Last!, Limits.SnapshotChunkBytes);
         var piece = new ArrayBufferWriter<byte>();

@@ -50,7 +50,7 @@ internal sealed class ChainPoller(IHotStuffClient client)
             // Forget the height and start again, since a salvage may have lowered it.
             Reached = null;
             _status = null;
-            await Task.Delay(Pause, cancellation);
+            await Task.Delay(Pause, IHostedClient.RuntimeOf(client).Time, cancellation);
         }
     }
 

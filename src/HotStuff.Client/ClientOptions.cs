@@ -1,4 +1,3 @@
-using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -42,7 +41,7 @@ public sealed record ClientOptions
     public ClientCredentials? Credentials { get; init; }
 
     /// <summary>The clock.</summary>
-    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+    public TimeProvider TimeProvider { get; init; } = HostRuntime.Default.Time;
 
     /// <summary>The session id on chains with unsigned commands; null chooses a random one.</summary>
     /// <remarks>
@@ -87,8 +86,11 @@ public sealed record ClientOptions
     /// <summary>Whether status requests ask for the pending epoch, which can be large.</summary>
     internal bool AsksForPendingEpoch { get; init; }
 
-    /// <summary>Sockets and threads; simulations replace them.</summary>
-    internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
+    /// <summary>Sockets, threads and randomness; simulations replace them.</summary>
+    internal HostRuntime Runtime { get; init; } = HostRuntime.Default;
+
+    /// <summary>Returns these options with the clock, sockets, threads and randomness of a runtime.</summary>
+    internal ClientOptions On(HostRuntime runtime) => this with { Runtime = runtime, TimeProvider = runtime.Time };
 
     /// <summary>Returns the first validation error in one line, or null.</summary>
     public string? Problem() => this switch
@@ -105,6 +107,7 @@ public sealed record ClientOptions
         _ => null,
     };
 
-    /// <summary>Timers accept at most 49 days.</summary>
-    internal static TimeSpan ForTimer(TimeSpan bound) => bound.TotalDays < 49 ? bound : TimeSpan.FromDays(49);
+    /// <summary>Timers accept at most 49 days, and would round less than a millisecond down to no wait at all.</summary>
+    internal static TimeSpan ForTimer(TimeSpan bound) =>
+        bound.TotalDays < 49 ? TimeSpan.FromMilliseconds(Math.Ceiling(bound.TotalMilliseconds)) : TimeSpan.FromDays(49);
 }

@@ -11,7 +11,7 @@ namespace HotStuff.Client;
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
-public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
+public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClient
 {
     private const int MaxReads = 16;
 
@@ -34,6 +34,8 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
 
     /// <summary>Whether the latest known epoch has separate authorities.</summary>
     internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
+
+    HostRuntime IHostedClient.Runtime => _connection.Runtime;
 
     int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
 
@@ -95,7 +97,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
         CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        var options = new ClientOptions { Genesis = genesis, TimeProvider = timeProvider ?? TimeProvider.System };
+        var options = new ClientOptions { Genesis = genesis, TimeProvider = timeProvider ?? HostRuntime.Default.Time };
         return (await AskStatusAsync(options, includeDigest, timeout, includeEvidence, cancellation)).Replicas;
     }
 

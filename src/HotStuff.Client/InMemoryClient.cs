@@ -31,7 +31,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false, BatchDigests = false };
         if (limits.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));
-        _chain = new InMemoryChain(stateMachine, limits, clock ?? TimeProvider.System);
+        _chain = new InMemoryChain(stateMachine, limits, clock ?? HostRuntime.Default.Time);
         _session = _chain.NextSession();
         _clients = _chain.Open(_session, grant: null);
     }
@@ -133,8 +133,10 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
                 }
 
                 // Deliver asynchronously, because a sink that submits more commands would otherwise recurse forever.
+#pragma warning disable RS0030 // No simulation runs this client.
                 _delivered = _delivered.ContinueWith(
                     _ => sink.OnResults(outcomes), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+#pragma warning restore RS0030
                 return true;
             },
             cancellationToken));

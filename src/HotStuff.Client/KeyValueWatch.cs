@@ -63,7 +63,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
             }
 
             _hasMore = true;
-            await Task.Delay(Pause, cancellation);
+            await Task.Delay(Pause, IHostedClient.RuntimeOf(client).Time, cancellation);
         }
     }
 

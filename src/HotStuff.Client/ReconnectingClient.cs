@@ -7,12 +7,14 @@ namespace HotStuff.Client;
 /// One session shared by a process, opened and reopened on demand. Concurrent calls share one attempt to connect. If it fails, they all
 /// fail, and the next call retries.
 /// </summary>
-internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IDisposable
+internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IHostedClient, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
     private Task<HotStuffClient>? _attempt;
+
+    public HostRuntime Runtime => options.Runtime;
 
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -56,7 +58,7 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
 
     public async ValueTask DisposeAsync()
     {
-        await _closed.CancelAsync();
+        await Runtime.CancelAsync(_closed);
         Task attempt;
         lock (_lock)
             attempt = _attempt ?? Task.CompletedTask;

@@ -36,9 +36,9 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         _settings = settings;
         Genesis = genesis;
         _opened = opened;
-        _shutdown = new NodeShutdown(opened.Signer);
+        _shutdown = new NodeShutdown(opened.Signer, opened.Runtime);
         _actors = new NodeActors(settings, genesis, opened);
-        _clientPort = new ClientPort(settings, genesis, opened.Self, opened.Epochs, Log);
+        _clientPort = new ClientPort(settings, genesis, opened);
         _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
         _epochOperations = new EpochOperations(settings, genesis, opened.Self, opened.Epochs, opened.Signer, opened.System);
@@ -117,10 +117,11 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         Func<Replica, EffectFilter>? misbehave = null,
         Func<IReplicaStore, IReplicaStore>? wrap = null,
         CancellationToken cancellation = default) =>
-        StartCheckedAsync(_ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
+        StartCheckedAsync(NodeEnvironment.Real, _ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
 
     /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
     internal static async Task<ReplicaNode> StartCheckedAsync(
+        NodeEnvironment environment,
         Action<ReplicaAddress> check,
         NodeSettings settings,
         Genesis genesis,
@@ -131,7 +132,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         Func<IReplicaStore, IReplicaStore>? wrap,
         CancellationToken cancellation)
     {
-        var opened = await NodeStartup.OpenAsync(settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
+        var opened = await NodeStartup.OpenAsync(environment, settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
         var node = new ReplicaNode(settings, genesis, opened, loggers);
         try
         {
@@ -210,15 +211,16 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     private async Task StartPartsAsync(IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave, CancellationToken cancellation)
     {
-        var background = new BackgroundTasks();
+        var background = new BackgroundTasks(_opened.Runtime);
         try
         {
             _actors.Start(stateMachine, misbehave, _status.Describe, _shutdown.Begin);
-            var discovery = new PeerDiscovery(_settings, Genesis, Self, _opened.Epochs, _actors.Consensus, Log);
+            var discovery = new PeerDiscovery(_settings, Genesis, _opened, _actors.Consensus);
             await _clientPort.OpenAsync(
                 _actors.Gateway, _actors.ClientSignatures, discovery.Addresses, Propose, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
-            background.Start(new ReadinessLog(new NodeObserver(this, TimeProvider.System), Log, TimeProvider.System).RunAsync);
+            var time = _opened.Runtime.Time;
+            background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);
             JoinOps();
         }
         finally

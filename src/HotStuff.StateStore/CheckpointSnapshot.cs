@@ -31,11 +31,11 @@ internal sealed class CheckpointSnapshot(Func<IEntryDatabase> linked, Func<IEntr
 }
 
 /// <summary>The entries of a copy, for the passes of a snapshot.</summary>
-internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace? pace, CancellationToken cancellation) : IEntrySource
+internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace pace, CancellationToken cancellation) : IEntrySource
 {
     public long Count => OpenCursor().CountAll();
 
-    public IEntryCursor OpenCursor() => pace is null ? copy.OpenPass(cancellation) : new Paced(copy.OpenPass(cancellation), pace);
+    public IEntryCursor OpenCursor() => new Paced(copy.OpenPass(cancellation), pace);
 
     private sealed class Paced(IEntryCursor cursor, CheckpointPace pace) : IEntryCursor
     {

@@ -3,7 +3,7 @@ namespace HotStuff.StateStore;
 /// <summary>
 /// Prefetches the keys of a block's commands before the block is executed, so the executor finds them in the cache. Thread-safe.
 /// </summary>
-internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : IDisposable
+internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store, HostRuntime runtime) : IDisposable
 {
     // A disk serves several reads at once.
     private const int Threads = 4;
@@ -16,7 +16,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
     private const int Remembered = 4096;
 
     // Failures are ignored: they cost only time, and the executor runs into them again.
-    private readonly Worker[] _workers = [.. Enumerable.Range(0, Threads).Select(_ => new Worker("state reader", _ => { }))];
+    private readonly IWorker[] _workers = [.. Enumerable.Range(0, Threads).Select(_ => runtime.CreateWorker("state reader", _ => { }))];
     private readonly ReaderWriterLockSlim _reading = new();
     private readonly long[] _read = new long[Remembered];
     private volatile IEntryDatabase? _database;

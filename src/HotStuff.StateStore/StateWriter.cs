@@ -29,13 +29,18 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Worker _thread = new(setup.HasThreads ? "state writer" : null, failed);
+    // Commands run for this long between two pauses.
+    private static readonly TimeSpan MinRun = TimeSpan.FromMilliseconds(10);
+
+    private readonly TimeProvider _time = setup.Runtime.Time;
+    private readonly IWorker _thread = setup.Runtime.CreateWorker("state writer", failed);
     private readonly ArrayBufferWriter<byte> _progress = new();
     private long _work;
     private volatile bool _hasFailed;
     private volatile bool _isEnding;
     private double _backlog;
-    private long _paused;
+    private long _paced;
+    private TimeSpan _pause;
     private long _written;
     private volatile int _progressBytes;
 
@@ -46,10 +51,9 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
         var hasRead = entries.Reads >= MaxReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
-            && TimeProvider.System.GetElapsedTime(_written) >= ReadingTime;
+            && _time.GetElapsedTime(_written) >= ReadingTime;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= setup.BatchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
-        Pace(entries.Database);
     }
 
     /// <summary>Hands the changes to the writer. The task completes when they are written and <paramref name="link"/> has run.</summary>
@@ -60,7 +64,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         var progress = setup.State.BeginProgress();
         var (overlay, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
         var written = new TaskCompletionSource();
-        (_work, _written) = (0, TimeProvider.System.GetTimestamp());
+        (_work, _written) = (0, _time.GetTimestamp());
         _thread.Run(() =>
         {
             try
@@ -87,6 +91,28 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         return written.Task;
     }
 
+    /// <summary>
+    /// Applies backpressure to commands while the disk is behind. Many short pauses avoid one long stall when the queue is full. An
+    /// executor that observes the pauses never blocks in <see cref="Write(OverlayEntries, Action{IEntryDatabase})"/>.
+    /// </summary>
+    public TimeSpan TakePause(IEntryDatabase database)
+    {
+        var queued = _thread.Count;
+        if (queued >= MaxOverlays)
+            return MinRun;
+        if (_time.GetElapsedTime(_paced) < _pause + MinRun)
+            return TimeSpan.Zero;
+        if (_backlog > 0 || queued > 0)
+            _backlog = database.Backlog;
+        var behind = Math.Min(1, Math.Max(_backlog, (queued - 1.0) / MaxOverlays));
+        _paced = _time.GetTimestamp();
+        // Timers have a resolution of a millisecond.
+        return _pause = TimeSpan.FromMilliseconds((long)(MaxPause * behind * behind).TotalMilliseconds);
+    }
+
+    /// <summary>Blocks until a task from <see cref="Write(OverlayEntries, Action{IEntryDatabase})"/> has ended. Thread-safe.</summary>
+    public void WaitFor(Task written) => _thread.WaitFor(written);
+
     /// <summary>Blocks until all overlays are written.</summary>
     public void Drain() => _thread.WaitFor(0);
 
@@ -104,27 +130,12 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
             continue;
         _progressBytes = _progress.WrittenCount;
         while (database.Backlog >= 1 && !_isEnding)
-            Thread.Sleep(MaxPause);
+            _thread.Sleep(MaxPause);
         // Commits are not fsynced. After a power loss the stored blocks could end below the state's height, which would make the state
         // useless.
         setup.Store.Flush();
         setup.Passes(StatePoint.BeforeBatch);
         overlay.WriteTo(database, _progress.WrittenSpan);
         setup.Passes(StatePoint.AfterBatch);
-    }
-
-    /// <summary>
-    /// Applies backpressure to commands while the disk is behind. Many short pauses avoid one long stall when the queue is full.
-    /// </summary>
-    private void Pace(IEntryDatabase database)
-    {
-        if (!setup.HasThreads || TimeProvider.System.GetElapsedTime(_paused) < MaxPause / 5)
-            return;
-        if (_backlog > 0 || _thread.Count > 0)
-            _backlog = database.Backlog;
-        var behind = Math.Min(1, Math.Max(_backlog, (_thread.Count - 1.0) / MaxOverlays));
-        if (behind > 0)
-            Thread.Sleep(MaxPause * behind * behind);
-        _paused = TimeProvider.System.GetTimestamp();
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 
 namespace HotStuff.StateStore;
@@ -6,11 +7,12 @@ namespace HotStuff.StateStore;
 /// Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that database.
 /// </summary>
 /// <remarks>
-/// A state on disk always has a database. A state in memory has one only for incremental snapshots, and reads it only at startup. Called on
-/// the executor's thread, unless a member says otherwise.
+/// A state on disk always has a database. A state in memory has one only for incremental snapshots, and reads it only at startup.
 /// </remarks>
-internal sealed class StoredState : IDisposable
+internal sealed class StoredState : IStateBackend
 {
+    public const long DefaultBatchCommands = 250_000;
+
     private const string Live = "live";
     private const string Next = "next";
 
@@ -22,7 +24,12 @@ internal sealed class StoredState : IDisposable
     private readonly ChangedKeys _changedKeys = new();
     private readonly StateWriter _writer;
     private readonly ReadAhead? _readAhead;
-    private readonly CheckpointPace? _pace;
+    private readonly CheckpointPace _pace;
+    private readonly IWorker _checkpointThread;
+    private readonly PagedFormat _paged;
+
+    // Finding out a snapshot's format takes a read of its first chunk.
+    private readonly ConditionalWeakTable<SnapshotManifest, ICheckpointFormat> _formats = [];
     private readonly CancellationTokenSource _ending = new();
     private OverlayEntries? _overlay;
     private volatile ExceptionDispatchInfo? _failure;
@@ -33,21 +40,24 @@ internal sealed class StoredState : IDisposable
         _setup = setup;
         _entries = setup.State.Stored!.Store;
         _writer = new StateWriter(setup, _changedKeys, Fail);
-        _readAhead = setup is { IsOnDisk: true, HasThreads: true } ? new ReadAhead(setup.State.Stored, setup.Store) : null;
-        _pace = setup.HasThreads ? new CheckpointPace(TimeProvider.System, Thread.Sleep) : null;
+        _readAhead = setup.IsOnDisk ? new ReadAhead(setup.State.Stored, setup.Store, setup.Runtime) : null;
+        _checkpointThread = setup.Runtime.CreateWorker("checkpoints", Fail);
+        _pace = new CheckpointPace(setup.Runtime.Time, _checkpointThread.Sleep);
         Checkpoints = new Checkpoints(setup.Disk, setup.Store.Snapshots, setup.Chain, setup.State.LimitsIn)
         {
             Damaged = Fail,
             HasPeers = setup.HasPeers,
         };
-        CheckpointThread = new Worker(setup.HasThreads ? "checkpoints" : null, Fail);
+        _paged = new PagedFormat(Checkpoints, setup.Runtime);
     }
 
     /// <summary>The dependencies. The state machine must be an <see cref="IStoredMachine"/> in its initial state.</summary>
     public sealed record Setup(ReplicatedState State, ChainId Chain, IReplicaStore Store, IStateDisk Disk, bool IsOnDisk)
     {
-        /// <summary>Without threads all work is done synchronously, so runs can be replayed.</summary>
-        public bool HasThreads { get; init; } = true;
+        public HostRuntime Runtime { get; init; } = HostRuntime.Default;
+
+        /// <summary>Receives the height of a snapshot that turns out to be damaged.</summary>
+        public Action<Height> SnapshotDamaged { get; init; } = _ => { };
 
         /// <summary>Whether other replicas can repair a checkpoint.</summary>
         public bool HasPeers { get; init; } = true;
@@ -56,7 +66,7 @@ internal sealed class StoredState : IDisposable
         public long BatchBytes { get; init; } = 32 * 1024 * 1024;
 
         /// <summary>The number of commands that triggers a write batch. Startup re-executes at most about this many.</summary>
-        public long BatchCommands { get; init; } = 250_000;
+        public long BatchCommands { get; init; } = DefaultBatchCommands;
 
         /// <summary>Lets a test crash the process at a write.</summary>
         public Action<StatePoint> Passes { get; init; } = _ => { };
@@ -65,25 +75,16 @@ internal sealed class StoredState : IDisposable
     /// <summary>Thread-safe.</summary>
     public Checkpoints Checkpoints { get; }
 
-    /// <summary>All calls to the snapshots from <see cref="BeginSnapshot"/> must run on this thread.</summary>
-    public Worker CheckpointThread { get; }
-
-    /// <summary>Runs on any thread after a failure, which <see cref="ThrowIfFailed"/> then throws.</summary>
     public Action? Failed { get; set; }
 
-    /// <summary>Whether computing a digest of the state would block commands only briefly. Always true for a state in memory.</summary>
-    public bool HasDigest => !_setup.IsOnDisk || _overlay?.Bytes <= MaxDigestBytes;
-
-    /// <summary>Whether snapshots come from <see cref="BeginSnapshot"/>.</summary>
-    public bool TakesSnapshots => _overlay is not null || IsPaged;
+    public string? Damage => Checkpoints.Damage;
 
     private bool IsPaged => _setup.State.Limits.PagedCheckpoints;
 
     /// <summary>
-    /// Resumes from the last write batch, if its block is committed and the database is not suspect. Otherwise calls
-    /// <paramref name="restore"/>, which may call <see cref="TryRestore"/>.
+    /// Resumes from the last write batch if its block is committed and the database is not suspect, and otherwise from a snapshot.
     /// </summary>
-    public void Start(Action restore)
+    public void Start(Height committed)
     {
         var disk = _setup.Disk;
         _isSuspect = disk.IsSuspect;
@@ -95,18 +96,113 @@ internal sealed class StoredState : IDisposable
             DeleteLive();
             if (_setup.IsOnDisk)
                 AddDatabase();
-            restore();
+            this.RestoreNewest(_setup.Store.Snapshots, committed);
         }
 
         if (_isSuspect)
+        {
+            _setup.Runtime.Reached(RarePath.DamagedStateDistrusted);
             disk.IsSuspect = _isSuspect = false;
+        }
+
         if (disk.Names.Count > 0)
-            CheckpointThread.Run(Checkpoints.Prune);
+            _checkpointThread.Run(Checkpoints.Prune);
     }
+
+    public bool TryRestore(SnapshotManifest snapshot) =>
+        _setup.Store.Snapshots.TryRead(snapshot, _setup.SnapshotDamaged, contents => TryRestore(snapshot, contents));
+
+    public void AfterBlock(Block block)
+    {
+        ThrowIfFailed();
+        if (!block.IsEmpty)
+            _pace.NoteCommands();
+        _readAhead?.Follow(block.Height);
+        if (IsPaged)
+            AddDatabase();
+        if (_overlay is not null)
+            _writer.AfterBlock(block, _overlay);
+    }
+
+    public void ReadAhead(Block block) => _readAhead?.Add(block);
+
+    public TimeSpan TakePause() => _overlay is null ? TimeSpan.Zero : _writer.TakePause(_overlay.Database);
+
+    public Digest? Digest() => !_setup.IsOnDisk || _overlay?.Bytes <= MaxDigestBytes ? _setup.State.Digest() : null;
+
+    public ICheckpointFormat FormatOf(SnapshotManifest snapshot) =>
+        _formats.GetValue(snapshot, stored => Checkpoints.Has(stored) || Checkpoints.IsPaged(stored) ? _paged : FullFormat.Instance);
+
+    public SnapshotSource BeginSnapshot(CancellationToken cancellation)
+    {
+        if (_overlay is null && !IsPaged)
+            return new SnapshotSource(_setup.State.BeginSnapshot(), Thread: null);
+        AddDatabase();
+        var (last, isPaged) = (_setup.State.Last!, IsPaged);
+        var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
+        var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
+        Checkpoints.Reserve(name);
+        var linked = _writer.Write(_overlay!, database =>
+        {
+            Checkpoints.Free(name);
+            database.Link(name);
+            _setup.Passes(StatePoint.AfterLink);
+        });
+        var snapshot = _setup.State.BeginSnapshot(new CheckpointSnapshot(Open, Begin, End), isPaged);
+        return new SnapshotSource(new PacedSnapshot(snapshot, _pace), _checkpointThread);
+
+        IEntryDatabase Open()
+        {
+            _writer.WaitFor(linked);
+            linked.GetAwaiter().GetResult();
+            return _setup.Disk.OpenToRead(name);
+        }
+
+        IStateSnapshot Begin(IEntryDatabase copy) => isPaged
+            ? new PageIndexSnapshot(new CopiedEntries(copy, _pace, ending.Token), FindEarlier(last.Height))
+            : new EntrySnapshot(new CopiedEntries(copy, _pace, ending.Token), _entries.Format);
+
+        void End(bool isComplete)
+        {
+            _writer.WaitFor(linked);
+            ending.Dispose();
+            Checkpoints.Release(name, isComplete: isComplete && isPaged);
+            Checkpoints.Prune();
+        }
+    }
+
+    public void Prune()
+    {
+        if (_setup.Disk.Names.Count == 0)
+            return;
+        _checkpointThread.Run(Checkpoints.Prune);
+        _checkpointThread.Run(Checkpoints.DropSources);
+    }
+
+    public void Distrust() => _setup.Disk.IsSuspect = true;
+
+    public void ThrowIfFailed() => _failure?.Throw();
+
+    /// <summary>Call it after all actors have stopped.</summary>
+    public void Dispose()
+    {
+        _ending.Cancel();
+        _writer.Dispose();
+        _checkpointThread.Dispose();
+        _readAhead?.Dispose();
+        Checkpoints.Dispose();
+        _overlay?.Database.Dispose();
+        _ending.Dispose();
+    }
+
+    /// <summary>Whether this class created the name. An operator's copies and <c>lost+found</c> are left alone.</summary>
+    private static bool IsOwn(string name) => name.Split('.') is [var stem, .. var endings]
+        && (stem is Live or Next || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
+        && Array.TrueForAll(endings, ending => ending is "tmp" or "deleted");
 
     /// <summary>Restores a snapshot; false if it holds a page index and its entries are absent or damaged.</summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
-    public bool TryRestore(SnapshotManifest manifest, Stream snapshot)
+    private bool TryRestore(SnapshotManifest manifest, Stream snapshot)
     {
         var isAbsent = false;
         try
@@ -123,100 +219,12 @@ internal sealed class StoredState : IDisposable
             return false;
         }
 
+        _setup.Runtime.Reached(RarePath.SnapshotRestored);
         _changedKeys.Reset(manifest.Height);
         if (_overlay is not null)
             _ = _writer.Write(_overlay);
         return true;
     }
-
-    /// <summary>Call it after each block, once the block's snapshot, if any, has begun.</summary>
-    public void AfterBlock(Block block)
-    {
-        ThrowIfFailed();
-        if (!block.IsEmpty)
-            _pace?.NoteCommands();
-        _readAhead?.Follow(block.Height);
-        if (IsPaged)
-            AddDatabase();
-        if (_overlay is not null)
-            _writer.AfterBlock(block, _overlay);
-    }
-
-    /// <summary>Prefetches the keys of a block that will probably be executed. Thread-safe.</summary>
-    public void ReadAhead(Block block) => _readAhead?.Add(block);
-
-    /// <summary>
-    /// Begins the snapshot after the last block. Reading it throws <see cref="InvalidDataException"/> if it is abandoned.
-    /// </summary>
-    public IStateSnapshot BeginSnapshot(CancellationToken cancellation)
-    {
-        AddDatabase();
-        var (last, isPaged) = (_setup.State.Last!, IsPaged);
-        var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
-        var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
-        Checkpoints.Reserve(name);
-        var linked = _writer.Write(_overlay!, database =>
-        {
-            Checkpoints.Free(name);
-            database.Link(name);
-            _setup.Passes(StatePoint.AfterLink);
-        });
-        var snapshot = _setup.State.BeginSnapshot(new CheckpointSnapshot(Open, Begin, End), isPaged);
-        return _pace is null ? snapshot : new PacedSnapshot(snapshot, _pace);
-
-        IEntryDatabase Open()
-        {
-            linked.GetAwaiter().GetResult();
-            return _setup.Disk.OpenToRead(name);
-        }
-
-        IStateSnapshot Begin(IEntryDatabase copy) => isPaged
-            ? new PageIndexSnapshot(new CopiedEntries(copy, _pace, ending.Token), FindEarlier(last.Height))
-            : new EntrySnapshot(new CopiedEntries(copy, _pace, ending.Token), _entries.Format);
-
-        void End(bool isComplete)
-        {
-            Task.WaitAny([linked], CancellationToken.None);
-            ending.Dispose();
-            Checkpoints.Release(name, isComplete: isComplete && isPaged);
-            Checkpoints.Prune();
-        }
-    }
-
-    /// <summary>Deletes unused entries, after a checkpoint of this replica was certified. Thread-safe.</summary>
-    public void Prune()
-    {
-        if (_setup.Disk.Names.Count == 0)
-            return;
-        CheckpointThread.Run(Checkpoints.Prune);
-        CheckpointThread.Run(Checkpoints.DropSources);
-    }
-
-    /// <summary>Makes the next startup fall back to a checkpoint. Thread-safe.</summary>
-    public void Distrust() => _setup.Disk.IsSuspect = true;
-
-    /// <summary>Throws the first failure of a read or of another thread.</summary>
-    public void ThrowIfFailed() => _failure?.Throw();
-
-    /// <summary>Blocks until all write batches are written.</summary>
-    public void Drain() => _writer.Drain();
-
-    /// <summary>Call it after all actors have stopped.</summary>
-    public void Dispose()
-    {
-        _ending.Cancel();
-        _writer.Dispose();
-        CheckpointThread.Dispose();
-        _readAhead?.Dispose();
-        Checkpoints.Dispose();
-        _overlay?.Database.Dispose();
-        _ending.Dispose();
-    }
-
-    /// <summary>Whether this class created the name. An operator's copies and <c>lost+found</c> are left alone.</summary>
-    private static bool IsOwn(string name) => name.Split('.') is [var stem, .. var endings]
-        && (stem is Live or Next || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
-        && Array.TrueForAll(endings, ending => ending is "tmp" or "deleted");
 
     private bool TryResume()
     {
@@ -236,6 +244,7 @@ internal sealed class StoredState : IDisposable
 
                 _entries.Entries = Use(database, CopyOf(database));
                 _changedKeys.Reset(last.Height);
+                _setup.Runtime.Reached(RarePath.StateResumed);
                 return true;
             });
         }

@@ -9,6 +9,11 @@ public sealed class TestKitException : HotStuffException
         : base(message)
     {
     }
+
+    internal TestKitException(string message, Exception? cause)
+        : base(message, cause)
+    {
+    }
 }
 
 /// <summary>

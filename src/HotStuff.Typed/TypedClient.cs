@@ -16,6 +16,7 @@ public sealed class TypedClient
     internal static readonly TimeSpan MaxPatience = TimeSpan.FromHours(1);
 
     private readonly IHotStuffClient _client;
+    private readonly HostRuntime _runtime;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
 
@@ -26,7 +27,8 @@ public sealed class TypedClient
     {
         ArgumentNullException.ThrowIfNull(client);
         _client = client;
-        _clock = (client as InMemoryClient)?.Clock ?? TimeProvider.System;
+        _runtime = IHostedClient.RuntimeOf(client);
+        _clock = (client as InMemoryClient)?.Clock ?? _runtime.Time;
         _submitter = new Submitter(client);
     }
 
@@ -156,8 +158,7 @@ public sealed class TypedClient
         var isNamed = !string.IsNullOrEmpty(request);
         var bytes = Envelope.Command(
             isNamed ? RequestKind.NamedCommand : RequestKind.Command,
-            // With ascending ids, only a few pages of an incremental snapshot change.
-            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : Guid.CreateVersion7(now).ToByteArray(bigEndian: true),
+            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : NewRequestId(now),
             _submitter.DeadlineAfter(now, Patience),
             CallOf(command));
         var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
@@ -172,6 +173,16 @@ public sealed class TypedClient
         return body.Length < 8
             ? throw Responses.NotTyped()
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
+    }
+
+    // An id starts with the time, because with ascending ids only a few pages of an incremental snapshot change. The rest is unpredictable,
+    // or another client could take the id first.
+    private byte[] NewRequestId(DateTimeOffset now)
+    {
+        var id = new byte[16];
+        BinaryPrimitives.WriteInt64BigEndian(id, now.ToUnixTimeMilliseconds() << 16);
+        _runtime.FillRandom(id.AsSpan(6));
+        return id;
     }
 
     private byte[] BytesOf(object query)

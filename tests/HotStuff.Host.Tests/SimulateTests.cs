@@ -18,6 +18,7 @@ public sealed class SimulateTests
     [InlineData("--replicas applies only to seeded runs; it cannot be combined with --scenario", "--scenario", "normal", "--replicas", "7")]
     [InlineData("--trace, --mermaid and --page show one run; they need --seed or --scenario", "--trace")]
     [InlineData("--seeds is for many seeds; it cannot be combined with --seed", "--seed", "1", "--seeds", "1..2")]
+    [InlineData("--lanes applies only to the protocol alone; it cannot be combined with --nodes", "--nodes", "--lanes")]
     public async Task Bad_usage_is_one_line_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
     {
         var result = await InProcess.RunAsync(["simulate", .. arguments]);
@@ -42,6 +43,21 @@ public sealed class SimulateTests
         Assert.Equal(20, report.GetProperty("seeds").GetInt64());
         Assert.True(report.GetProperty("steps").GetInt64() > 1000 && report.GetProperty("commits").GetInt64() > 20);
         Assert.Empty(report.GetProperty("violations").EnumerateArray());
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_seed_of_whole_nodes_gives_the_same_trace_in_two_processes_that_compete_for_the_cores()
+    {
+        string[] line = ["simulate", "--faults", "crash,liars,clients,reconfigure", "--nodes", "--seed", "5", "--trace"];
+
+        var outputs = await Task.WhenAll(Enumerable.Range(0, 2).Select(async _ => (await HotStuffProcess.RunAsync(line)).Succeeded()));
+
+        var traces = outputs.Select(output => output.Split('\n').Where(text => !text.Contains("seeds/s", StringComparison.Ordinal))
+            .Select(text => text.TrimEnd())).ToList();
+        Assert.Equal(traces[0], traces[1]);
+        Assert.Contains("is the first to commit height 5", outputs[0], StringComparison.Ordinal);
+        Assert.Matches("fingerprint +[0-9a-f]{16}", outputs[0]);
     }
 
     [Fact]

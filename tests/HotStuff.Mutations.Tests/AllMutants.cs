@@ -1,6 +1,6 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>All mutants of these tests. The mutants of one project are compiled together, when the first of them is tested.</summary>
+/// <summary>All mutants of these tests. Those of one project, or of whole nodes, are compiled together when the first is tested.</summary>
 internal static class AllMutants
 {
     // Each table of mutants must be here.
@@ -9,6 +9,7 @@ internal static class AllMutants
         CertificateMutations.Mutants, CommandMutations.Mutants, CommitMutations.Mutants, ElectionMutations.Mutants, EpochMutations.Mutants,
         LeaderMutations.Mutants, LivenessMutations.Mutants, LockMutations.Mutants, MempoolMutations.Mutants, OneRoundMutations.Mutants,
         LaneMutations.Mutants, RecoveryMutations.Mutants, SyncMutations.Mutants, VerificationMutations.Mutants, VoteMutations.Mutants,
+        NodeMutations.Mutants,
     ];
 
     private static readonly (string Name, IReadOnlyList<Change> Changes)[] Named =
@@ -18,7 +19,7 @@ internal static class AllMutants
     ];
 
     private static readonly Dictionary<string, Compiled> ByName = Named
-        .GroupBy(mutant => mutant.Changes[0].File.Split('/')[1])
+        .GroupBy(mutant => NodeMutations.Mutants.Any(one => one.Name == mutant.Name) ? "nodes" : mutant.Changes[0].Project)
         .SelectMany(Together)
         .ToDictionary(StringComparer.Ordinal);
 
@@ -37,7 +38,7 @@ internal static class AllMutants
     private static IEnumerable<KeyValuePair<string, Compiled>> Together(
         IGrouping<string, (string Name, IReadOnlyList<Change> Changes)> project)
     {
-        var ground = new Lazy<HuntingGround>(() => MutantCompiler.Compile(project.Key, [.. project.Select(mutant => mutant.Changes)]));
+        var ground = new Lazy<HuntingGround>(() => MutantCompiler.Compile([.. project.Select(mutant => mutant.Changes)]));
         return project.Select((mutant, i) => KeyValuePair.Create(mutant.Name, new Compiled(ground, i + 1)));
     }
 

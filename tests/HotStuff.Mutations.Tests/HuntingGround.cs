@@ -3,21 +3,23 @@ using System.Runtime.Loader;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>A second copy of the project's assemblies, one of them mutated, loaded separately from those that run the tests.</summary>
+/// <summary>A second copy of the project's assemblies, some of them mutated, loaded separately from those that run the tests.</summary>
 internal sealed class HuntingGround
 {
     private readonly IReadOnlyDictionary<int, string> _misfits;
     private readonly Func<int, string, string?> _run;
     private readonly Func<int, string, string?> _replay;
 
-    /// <param name="changed">The mutated assembly.</param>
+    /// <param name="changed">The mutated assemblies.</param>
     /// <param name="built">The paths of the other assemblies, by name.</param>
     /// <param name="misfits">The mutants that do not match the sources, with the reasons.</param>
-    public HuntingGround(Stream changed, IReadOnlyDictionary<string, string> built, IReadOnlyDictionary<int, string> misfits)
+    public HuntingGround(
+        IEnumerable<byte[]> changed, IReadOnlyDictionary<string, string> built, IReadOnlyDictionary<int, string> misfits)
     {
         _misfits = misfits;
         var copies = new Copies(built);
-        copies.LoadFromStream(changed);
+        foreach (var assembly in changed)
+            copies.LoadFromStream(new MemoryStream(assembly));
         var hunter = copies.LoadFromAssemblyPath(typeof(Hunter).Assembly.Location).GetType(typeof(Hunter).FullName!)!;
         _run = Find(nameof(Hunter.Run));
         _replay = Find(nameof(Hunter.Replay));
@@ -36,9 +38,10 @@ internal sealed class HuntingGround
 
     private sealed class Copies(IReadOnlyDictionary<string, string> built) : AssemblyLoadContext(nameof(HuntingGround))
     {
-        // The mutated assembly is already loaded, so it is resolved by name before this method is called.
+        // The mutated assemblies are already loaded, so they are resolved by name before this method is called. Akka is copied too,
+        // because it loads the node's plugins by name.
         protected override Assembly? Load(AssemblyName assemblyName) =>
-            assemblyName.Name is { } name && name.StartsWith("HotStuff.", StringComparison.Ordinal) && built.TryGetValue(name, out var path)
+            assemblyName.Name is { } name && name.Split('.')[0] is "HotStuff" or "Akka" && built.TryGetValue(name, out var path)
                 ? LoadFromAssemblyPath(path)
                 : null;
     }

@@ -29,4 +29,8 @@ public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, strin
 /// <param name="File">The source file, from the repository's root.</param>
 /// <param name="Original">Code that occurs in the file exactly once. White space and comments do not count.</param>
 /// <param name="Replaced">The replacement code.</param>
-public sealed record Change(string File, string Original, string Replaced);
+public sealed record Change(string File, string Original, string Replaced)
+{
+    /// <summary>The project's folder under src.</summary>
+    public string Project => File.Split('/')[1];
+}

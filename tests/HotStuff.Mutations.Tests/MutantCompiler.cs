@@ -31,13 +31,18 @@ internal static class MutantCompiler
     private static readonly Lazy<Dictionary<string, MetadataReference>> References = new(() => Built.ToDictionary(
         assembly => assembly.Key, assembly => (MetadataReference)MetadataReference.CreateFromFile(assembly.Value), StringComparer.Ordinal));
 
-    /// <summary>Compiles a project's sources with these mutants, ready for hunts.</summary>
-    /// <param name="project">The project's folder under src.</param>
+    /// <summary>Compiles the projects that these mutants change, ready for hunts.</summary>
     /// <param name="mutants">The changes of each mutant. Mutants are numbered from 1.</param>
     /// <exception cref="InvalidOperationException">The sources do not compile.</exception>
-    public static HuntingGround Compile(string project, IReadOnlyList<IReadOnlyList<Change>> mutants)
+    public static HuntingGround Compile(IReadOnlyList<IReadOnlyList<Change>> mutants)
     {
         var (files, misfits) = Fit(mutants);
+        var projects = mutants.Select(changes => changes[0].Project).Distinct(StringComparer.Ordinal);
+        return new HuntingGround([.. projects.Select(project => Emit(project, files))], Built, misfits);
+    }
+
+    private static byte[] Emit(string project, Dictionary<string, SwitchedFile> files)
+    {
         using var assembly = new MemoryStream();
         var emitted = Parse(project, files).Emit(assembly);
         if (!emitted.Success)
@@ -47,8 +52,7 @@ internal static class MutantCompiler
             throw new InvalidOperationException($"{project} does not compile with its mutants:\n{string.Join('\n', errors)}");
         }
 
-        assembly.Position = 0;
-        return new HuntingGround(assembly, Built, misfits);
+        return assembly.ToArray();
     }
 
     /// <summary>The files with the matching mutants applied, and the reasons why other mutants do not match, by mutant number.</summary>
@@ -102,6 +106,7 @@ internal static class MutantCompiler
             // The regular build has already checked nullability.
             new CSharpCompilationOptions(
                 OutputKind.DynamicallyLinkedLibrary,
+                allowUnsafe: true,
                 optimizationLevel: OptimizationLevel.Release,
                 nullableContextOptions: NullableContextOptions.Annotations));
     }

@@ -13,7 +13,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
     {
         var libraries = Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
             .Select(library => Path.GetFileName(library)!)
-            .Except(["HotStuff.Host", "HotStuff.CommandLine", "HotStuff.Laboratory", "HotStuff.Simulation", "HotStuff.Analyzers"])
+            .Except(["HotStuff.Host", "HotStuff.CommandLine", "HotStuff.Laboratory", "HotStuff.Analyzers"])
             .Select(library => library == "HotStuff.StateStore" ? "HotStuff.States" : library)
             .Append("hotstuff")
             .Concat(PlatformPackages().Values)

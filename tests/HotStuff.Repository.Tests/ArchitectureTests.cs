@@ -15,19 +15,20 @@ public class ArchitectureTests
     private static readonly Dictionary<string, string[]> MayReference = new(StringComparer.Ordinal)
     {
         ["HotStuff.Consensus"] = [],
+        ["HotStuff.Runtime"] = [],
         ["HotStuff.Curves"] = [],
         ["HotStuff.Bls12381"] = ["HotStuff.Curves"],
         ["HotStuff.Storage"] = ["HotStuff.Consensus"],
         ["HotStuff.Signatures"] = ["HotStuff.Consensus", "HotStuff.Curves"],
         ["HotStuff.Configuration"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures"],
-        ["HotStuff.Transport"] = ["HotStuff.Consensus", "HotStuff.Signatures", "HotStuff.Configuration"],
+        ["HotStuff.Transport"] = ["HotStuff.Consensus", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Runtime"],
         ["HotStuff.Signer"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport"],
         ["HotStuff.Crypto"] =
         [
             "HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Bls12381", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport",
         ],
         ["HotStuff.StateMachine"] = ["HotStuff.Consensus"],
-        ["HotStuff.StateStore"] = ["HotStuff.StateMachine", "HotStuff.Storage"],
+        ["HotStuff.StateStore"] = ["HotStuff.StateMachine", "HotStuff.Storage", "HotStuff.Runtime"],
         ["HotStuff.Sync"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateStore", "HotStuff.Storage"],
         ["HotStuff.ClientProtocol"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Transport"],
         ["HotStuff.Client"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Transport"],
@@ -47,9 +48,10 @@ public class ArchitectureTests
         ],
         ["HotStuff.Analyzers"] = [],
         ["HotStuff.Typed"] = ["HotStuff.Client", "HotStuff.Analyzers"],
-        ["HotStuff.TestKit"] = ["HotStuff.Hosting"],
+        ["HotStuff.NodeSimulation"] = ["HotStuff.Cluster", "HotStuff.Simulation", "HotStuff.Typed"],
+        ["HotStuff.TestKit"] = ["HotStuff.Hosting", "HotStuff.NodeSimulation"],
         ["HotStuff.CommandLine"] = ["HotStuff.Hosting"],
-        ["HotStuff.Laboratory"] = ["HotStuff.CommandLine", "HotStuff.Simulation"],
+        ["HotStuff.Laboratory"] = ["HotStuff.CommandLine", "HotStuff.Simulation", "HotStuff.NodeSimulation"],
         ["HotStuff.Host"] = ["HotStuff.CommandLine", "HotStuff.Laboratory"],
     };
 

@@ -48,21 +48,16 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         State = new ReplicatedState(machine ?? new KeyValueStore(), limits);
         _stored = new StoredState(new(State, Chains.Chain, Store, Disk, isOnDisk)
         {
-            HasThreads = false,
+            Runtime = new InlineRuntime(),
             BatchCommands = BatchCommands,
             HasPeers = HasPeers,
         });
-        Stored.Start(() => _ = Store.Snapshots.All.Where(snapshot => snapshot.Height <= Store.CommittedHeight).Reverse()
-            .Any(snapshot => TryRestore(snapshot.Manifest)));
+        Stored.Start(Store.CommittedHeight);
         for (Replayed = 0; State.Height < Store.CommittedHeight; Replayed++)
             Execute(Store.FindCommitted(State.Height.Next)!, takesSnapshot: false);
     }
 
-    public bool TryRestore(SnapshotManifest manifest)
-    {
-        using var snapshot = Store.Snapshots.Open(manifest.Digest)!;
-        return Stored.TryRestore(manifest, snapshot);
-    }
+    public bool TryRestore(SnapshotManifest manifest) => Stored.TryRestore(manifest);
 
     /// <summary>Commits a block with these commands.</summary>
     public Block Commit(params IEnumerable<byte[]> commands)
@@ -132,7 +127,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
 
     private void TakeSnapshot(Block block)
     {
-        using var snapshot = Stored.TakesSnapshots ? Stored.BeginSnapshot(CancellationToken.None) : State.BeginSnapshot();
+        using var snapshot = Stored.BeginSnapshot(CancellationToken.None).Snapshot;
         Stored.ThrowIfFailed();
         var written = new ArrayBufferWriter<byte>();
         while (snapshot.WriteNext(written, 500))

@@ -108,7 +108,7 @@ public sealed class StoredStateTests : IDisposable
         replica.Checkpoint();
         var block = replica.Commit();
 
-        using (var snapshot = replica.Stored.BeginSnapshot(CancellationToken.None))
+        using (var snapshot = replica.Stored.BeginSnapshot(CancellationToken.None).Snapshot)
         {
             while (snapshot.WriteNext(new ArrayBufferWriter<byte>(), 1_000) && isComplete)
             {
@@ -238,7 +238,7 @@ public sealed class StoredStateTests : IDisposable
         disk.Reads = _ => Interlocked.Increment(ref reads);
         using var store = new MemoryStore(Chains.Chain);
         using var stored = new StoredState(new(new ReplicatedState(new KeyValueStore(), new()), Chains.Chain, store, disk, IsOnDisk: true));
-        stored.Start(() => { });
+        stored.Start(Height.Genesis);
         byte[][] commands =
         [
             KeyValueCommand.Get("a"u8), KeyValueCommand.Delete("b"u8), KeyValueCommand.Increment("c"u8, 1),
@@ -257,7 +257,7 @@ public sealed class StoredStateTests : IDisposable
         disk.Reads = _ => Interlocked.Increment(ref reads);
         using var store = new MemoryStore(Chains.Chain);
         using var stored = new StoredState(new(new ReplicatedState(new KeyValueStore(), new()), Chains.Chain, store, disk, IsOnDisk: true));
-        stored.Start(() => { });
+        stored.Start(Height.Genesis);
         List<Block> blocks = [Chains.Genesis];
         for (var i = 0; i < 10; i++)
             blocks.Add(StateReplica.Child(blocks[^1], KeyValueCommand.Get("a"u8)));

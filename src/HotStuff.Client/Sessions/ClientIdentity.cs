@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
@@ -23,15 +21,21 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
 
     private ClientSigner? Signer => key?.Value;
 
-    public static ClientIdentity Unsigned(ChainId chain, ChainHeights heights, ClientId? client) =>
-        new(chain, heights, client ?? RandomId(), null);
+    public static ClientIdentity Unsigned(ClientOptions options, ChainHeights heights) =>
+        new(options.Genesis.ChainId, heights, options.ClientId ?? new ClientId(options.Runtime.RandomNumber()), null);
 
     /// <summary>
     /// Creates a session whose birth height is the height at its first use, because replicas reject new sessions with a birth height below
     /// that of an evicted one.
     /// </summary>
-    public static ClientIdentity Signed(ChainId chain, ChainHeights heights) => new(chain, heights, default, new Lazy<ClientSigner>(
-        () => ClientSigner.Create(chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)))));
+    public static ClientIdentity Signed(ClientOptions options, ChainHeights heights)
+    {
+        var chain = options.Genesis.ChainId;
+        return new ClientIdentity(chain, heights, default, new Lazy<ClientSigner>(CreateKey));
+
+        ClientSigner CreateKey() =>
+            ClientSigner.Create(chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)), options.Runtime.RandomBytes(32));
+    }
 
     /// <summary>Signs the replica's nonce to open the session; null for unsigned sessions, which Hello opens.</summary>
     public OpenSession? Open(ReplicaId replica, ByteString nonce) => Signer is null ? null : new OpenSession
@@ -77,8 +81,6 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
     }
 
     private static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Segment = UnsafeByteOperations.UnsafeWrap(encoded) };
-
-    private static ClientId RandomId() => new(BinaryPrimitives.ReadUInt128BigEndian(RandomNumberGenerator.GetBytes(ClientId.Size)));
 }
 
 /// <summary>Collects commands with consecutive sequence numbers into one encoded <see cref="CommandSegment"/>.</summary>

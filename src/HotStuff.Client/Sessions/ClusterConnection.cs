@@ -30,7 +30,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         _options = options;
         var genesis = options.Genesis;
         _heights = new ChainHeights(genesis.Committee);
-        var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(genesis.ChainId, _heights, options.ClientId);
+        var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
         Links = new LinkPool(options, ReadGuide(options), identity?.Client, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
@@ -42,6 +42,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
         _timer = options.TimeProvider.CreateTimer(_ => Tick(), null, period, period);
         Links.Start();
     }
+
+    public HostRuntime Runtime => _options.Runtime;
 
     public LinkPool Links { get; }
 
@@ -75,7 +77,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
             return;
         await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
-        Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
+        Commands.Begin(ClientIdentity.Signed(_options, _heights));
         // Open the session now, because replicas announce new epochs only to open sessions.
         Commands.Open();
         await Commands.WaitForSessionAsync(Commands.Begun, cancellation);
@@ -213,7 +215,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
             while (true)
             {
                 var kept = Links.Kept;
-                await Task.WhenAll(kept.Select(link => link.Tried)).WaitAsync(over.Token);
+                await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried))).WaitAsync(over.Token);
                 if (_epochTracker.IsUpToDate && kept == Links.Kept)
                     return;
                 await Task.Delay(MinTick, _options.TimeProvider, over.Token);

@@ -208,7 +208,7 @@ internal sealed class LinkPool : IAsyncDisposable
             running = [.. _ended, .. _running.Values.Select(one => one.Running)];
         }
 
-        await _stop.CancelAsync();
+        await _options.Runtime.CancelAsync(_stop);
         await Task.WhenAll(running);
         _stop.Dispose();
     }

@@ -106,7 +106,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
     public void LinkUp(ReplicaLink link)
     {
-        foreach (var (type, request) in _prolonged.Values)
+        foreach (var (type, request) in _prolonged.ToArray().OrderBy(entry => entry.Key).Select(entry => entry.Value))
             link.TrySend(type, request);
     }
 
@@ -158,7 +158,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             // Time spent waiting for responses counts towards the pause, so a query for the next block is always pending at the replicas.
             left = Shorter(options.OverallTimeout - _time.GetElapsedTime(start), pause - _time.GetElapsedTime(asked));
             if (left > TimeSpan.Zero)
-                await Task.Delay(left, _time, cancellation);
+                await Task.Delay(ClientOptions.ForTimer(left), _time, cancellation);
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Google.Protobuf;
@@ -29,7 +28,7 @@ internal sealed class ReplicaLink(
 
     private volatile Validator _validator = validator;
     private readonly Genesis _genesis = options.Genesis;
-    private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, keys, options.TimeProvider);
+    private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, keys, options.TimeProvider, options.Runtime);
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ByteString _nonce = ByteString.Empty;
@@ -138,10 +137,10 @@ internal sealed class ReplicaLink(
         var sender = new FrameSender(MaxQueuedBytes) { AcceptsOneOversized = true };
         var sending = Task.CompletedTask;
         Refusal = null;
-        _nonce = IsAuthenticated ? ConnectionStatements.NewNonce() : ByteString.Empty;
+        _nonce = IsAuthenticated ? ConnectionStatements.NewNonce(options.Runtime) : ByteString.Empty;
         try
         {
-            await using var connection = await options.Runtime.ConnectAsync(_dialer, _validator, handshaking.Token);
+            await using var connection = await _dialer.ConnectAsync(_validator, handshaking.Token);
             try
             {
                 sending = sender.RunAsync(connection, ending.Token);
@@ -338,7 +337,7 @@ internal sealed class ReplicaLink(
 }
 
 /// <summary>Connects to a replica's client port, with TLS as configured.</summary>
-internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys keys, TimeProvider time)
+internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys keys, TimeProvider time, HostRuntime runtime)
 {
     private long? _plainSince;
 
@@ -353,9 +352,9 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
     public async Task<Stream> ConnectAsync(Validator validator, CancellationToken cancellation)
     {
         Doubt = null;
-        var socket = await DialAsync(validator.Address, cancellation);
-        var stream = new NetworkStream(socket, ownsSocket: true);
-        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !IsTlsRequired && (ReplicaTls.IsOnThisMachine(socket) || IsPlain)))
+        var stream = await runtime.ConnectAsync(validator.Address.Host, validator.Address.Ports.Client, cancellation);
+        var isLocal = stream is NetworkStream network && ReplicaTls.IsOnThisMachine(network.Socket);
+        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !IsTlsRequired && (isLocal || IsPlain)))
             return stream;
 
         var check = new CertificateCheck(
@@ -379,24 +378,4 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
     }
 
     private bool IsPlain => _plainSince is { } since && time.GetElapsedTime(since) < ReplicaTls.PlainPeriod;
-
-    private static async Task<Socket> DialAsync(ReplicaAddress replica, CancellationToken cancellation)
-    {
-        var (host, port) = (replica.Host, replica.Ports.Client);
-        var isAddress = IPAddress.TryParse(host, out var address);
-        var socket = isAddress
-            ? new Socket(address!.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.NoDelay = true;
-            await socket.ConnectAsync(isAddress ? new IPEndPoint(address!, port) : new DnsEndPoint(host, port), cancellation);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 }

@@ -38,6 +38,7 @@ internal sealed class SessionLifecycle(
     /// </summary>
     public void Renew(Deliveries deliveries)
     {
+        options.Runtime.Reached(RarePath.SessionExpired);
         batcher.FailAll(ClientFailure.SessionExpired, deliveries);
         BeginNext();
     }
@@ -57,9 +58,11 @@ internal sealed class SessionLifecycle(
     // Only the first session is always awaited, by ConnectAsync. When a later one fails, so do its commands.
     private static Task Observed(Task begun)
     {
-        _ = begun.ContinueWith(
-            failed => _ = failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        _ = ObserveAsync();
         return begun;
+
+        async Task ObserveAsync() =>
+            await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private async Task RenewAfterIdleAsync()
@@ -121,7 +124,7 @@ internal sealed class SessionLifecycle(
     {
         window.Restart();
         var old = batcher.Identity;
-        Begin(ClientIdentity.Signed(options.Genesis.ChainId, heights));
+        Begin(ClientIdentity.Signed(options, heights));
         old?.Dispose();
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -13,7 +12,7 @@ internal static class ConnectionStatements
 
     private const int MaxTag = 1 + 32;
 
-    public static ByteString NewNonce() => UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(NonceSize));
+    public static ByteString NewNonce(HostRuntime runtime) => UnsafeByteOperations.UnsafeWrap(runtime.RandomBytes(NonceSize));
 
     /// <summary>Bytes signed with the session key to open a session.</summary>
     public static byte[] OpenSession(ChainId chain, ReplicaId replica, ClientId client, ByteString nonce)

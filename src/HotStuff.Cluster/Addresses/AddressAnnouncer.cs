@@ -22,7 +22,8 @@ internal sealed class AddressAnnouncer(
         var pause = FirstPause;
         while (true)
         {
-            await Task.Delay(pause, options.TimeProvider, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, options.TimeProvider, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (cancellation.IsCancellationRequested)
                 return;
             if (await isConnected())

@@ -20,25 +20,25 @@ internal sealed class PeerDiscovery
     private readonly IActorRef _consensus;
     private readonly ILoggingAdapter _log;
 
-    public PeerDiscovery(
-        NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, IActorRef consensus, ILoggingAdapter log)
+    public PeerDiscovery(NodeSettings settings, Genesis genesis, OpenedNode opened, IActorRef consensus)
     {
-        _options = OptionsOf(settings, genesis);
-        _self = self;
-        _epochs = epochs;
+        _options = OptionsOf(settings, genesis, opened.Runtime);
+        _self = opened.Self;
+        _epochs = opened.Epochs;
         _consensus = consensus;
-        _log = log;
-        Addresses = new NodeAddresses(genesis.ChainId, epochs.Addresses, epochs.AddressOf, epochs.Verify, OnMoved);
+        _log = opened.System.Log;
+        Addresses = new NodeAddresses(genesis.ChainId, _epochs.Addresses, _epochs.AddressOf, _epochs.Verify, OnMoved);
     }
 
     public NodeAddresses Addresses { get; }
 
     /// <summary>Asks the other replicas for their epochs before this node has started; null if that fails.</summary>
-    public static async Task<EpochChain?> AskEpochsAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
+    public static async Task<EpochChain?> AskEpochsAsync(
+        NodeSettings settings, Genesis genesis, HostRuntime runtime, CancellationToken cancellation)
     {
         try
         {
-            var options = OptionsOf(settings, genesis);
+            var options = OptionsOf(settings, genesis, runtime);
             return (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookAheadBound, cancellation: cancellation)).Epochs;
         }
         catch (HotStuffClientException)
@@ -68,8 +68,8 @@ internal sealed class PeerDiscovery
         }
     }
 
-    private static ClientOptions OptionsOf(NodeSettings settings, Genesis genesis) =>
-        new() { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls };
+    private static ClientOptions OptionsOf(NodeSettings settings, Genesis genesis, HostRuntime runtime) =>
+        new ClientOptions { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls }.On(runtime);
 
     private void OnEpochCertified(EpochChain certified)
     {

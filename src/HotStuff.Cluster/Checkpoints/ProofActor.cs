@@ -32,11 +32,8 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         Epoch Epoch,
         IReplicaSigner Signer,
         ISnapshotStore Snapshots,
-        Func<Epoch, ProtocolLimits> LimitsIn)
-    {
-        /// <summary>The entries of incremental snapshots; null if the state machine does not keep its state in entries.</summary>
-        public Checkpoints? Checkpoints { get; init; }
-    }
+        Func<Epoch, ProtocolLimits> LimitsIn,
+        IStateBackend Backend);
 
     /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
@@ -75,10 +72,9 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         if (latest.Exists(manifest => manifest.Digest == _unreadable))
             return new KeyProofs { Lack = KeyProofs.Types.Lack.Entries };
 
-        var paged = latest.FindAll(manifest => _setup.Checkpoints?.Has(manifest) == true);
+        var paged = latest.FindAll(manifest => !_setup.Backend.FormatOf(manifest).ContainsEntries);
         var missing = latest.Except(paged).FirstOrDefault(manifest => !_trees.Exists(tree => tree.Manifest.Digest == manifest.Digest));
-        // Build no tree for an incremental snapshot. One is missing here if it is still being fetched, and it holds only an index.
-        if (_building is null && missing is not null && _setup.Checkpoints?.IsPaged(missing) != true)
+        if (_building is null && missing is not null)
             Begin(missing, state);
         var proofs = new KeyProofs();
         if (paged.Count == latest.Count)
@@ -95,9 +91,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 
     private KeyProof? SignValue(SnapshotManifest manifest, ReadOnlyMemory<byte> key)
     {
-        byte[] value = [];
-        var read = _setup.Checkpoints!.Read<int?>(manifest, all => EntryStore.IsKey(key.Span) ? all.Read(key.Span, ref value) : -1);
-        if (read is not { } length)
+        if (!_setup.Backend.FormatOf(manifest).TryLookUp(manifest, key, out var value))
             return null;
         var signed = new StateProofContent
         {
@@ -107,7 +101,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
             Block = manifest.Block,
             Key = key,
             IsValueSigned = true,
-            SignedValue = length < 0 ? default(ReadOnlyMemory<byte>?) : value.AsMemory(0, length),
+            SignedValue = value,
         };
         return KeyProofValues.ToWire(signed, _setup.Signer);
     }

@@ -200,7 +200,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             + "Snapshots are no longer certified. Fix the state machine, stop all replicas, and start them with the new binary: "
             + "they re-execute from the last certified snapshot",
             own.Height.Number);
-        _setup.Stored?.Distrust();
+        _setup.Backend.Distrust();
         _setup.Store.Snapshots.Remove(own.Digest);
         if (_own?.Statement.Height == own.Height)
             _own = null;
@@ -233,7 +233,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         _setup.Store.Snapshots.Prune(served.Append(below).Min());
         foreach (var between in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Height < below && !served.Contains(snapshot.Height)))
             _setup.Store.Snapshots.Remove(between.Manifest.Digest);
-        _setup.Stored?.Prune();
+        _setup.Backend.Prune();
     }
 
     private StoredSnapshot? Find(Height height) => _setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height == height);

@@ -2,7 +2,7 @@ using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -20,12 +20,8 @@ internal sealed class SnapshotInProgress
 
     private readonly ArrayBufferWriter<byte>[] _buffers = [new(PieceBytes), new(PieceBytes)];
     private readonly CancellationTokenSource _ended = new();
-    private readonly IStateSnapshot _state;
+    private readonly SnapshotSource _source;
     private readonly IActorRef _target;
-    private readonly Action<Action> _run;
-
-    // A snapshot from a database is aborted when a newer one replaces it, or when the index that it is based on is gone.
-    private readonly bool _mayGiveUp;
     private int _pieces;
     private bool _isOver;
 
@@ -33,10 +29,7 @@ internal sealed class SnapshotInProgress
     {
         Block = block;
         _target = setup.Snapshots;
-        (_state, _run) = setup.Stored is { TakesSnapshots: true } stored
-            ? (stored.BeginSnapshot(_ended.Token), new Action<Action>(stored.CheckpointThread.Run))
-            : (setup.State.BeginSnapshot(), job => job());
-        _mayGiveUp = setup.Stored is { TakesSnapshots: true };
+        _source = setup.Backend.BeginSnapshot(_ended.Token);
     }
 
     public Block Block { get; }
@@ -48,7 +41,7 @@ internal sealed class SnapshotInProgress
     }
 
     /// <summary>Sends the next piece, if any. The buffer's previous piece must have been acknowledged.</summary>
-    public void WriteNext(IActorRef self) => _run(() =>
+    public void WriteNext(IActorRef self) => Run(() =>
     {
         if (_isOver || _ended.IsCancellationRequested)
             return;
@@ -58,11 +51,12 @@ internal sealed class SnapshotInProgress
         _isOver = true;
         try
         {
-            _isOver = !_state.WriteNext(piece, PieceBytes);
+            _isOver = !_source.Snapshot.WriteNext(piece, PieceBytes);
             _target.Tell(new SnapshotActor.Piece(Block, new ReadOnlySequence<byte>(piece.WrittenMemory), _isOver), self);
         }
-        catch (Exception exception) when (_mayGiveUp && exception is OperationCanceledException or InvalidDataException)
+        catch (Exception exception) when (_source.Thread is not null && exception is OperationCanceledException or InvalidDataException)
         {
+            // A newer snapshot has replaced this one, or the index that it is based on is gone.
             self.Tell(new SnapshotActor.PieceTaken(Block.Id, IsOver: true), ActorRefs.NoSender);
         }
     });
@@ -70,7 +64,15 @@ internal sealed class SnapshotInProgress
     public void End()
     {
         _ended.Cancel();
-        _run(_state.Dispose);
+        Run(_source.Snapshot.Dispose);
+    }
+
+    private void Run(Action job)
+    {
+        if (_source.Thread is { } thread)
+            thread.Run(job);
+        else
+            job();
     }
 }
 

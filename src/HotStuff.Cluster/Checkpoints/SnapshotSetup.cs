@@ -22,8 +22,7 @@ internal sealed record SnapshotSetup
 
     public required IReplicaStore Store { get; init; }
 
-    /// <summary>Null unless the state machine keeps its state in entries.</summary>
-    public required StoredState? Stored { get; init; }
+    public required IStateBackend Backend { get; init; }
 
     /// <summary>The checkpoints that peers are fetching, which must not be pruned.</summary>
     public required ServedCheckpoints? Served { get; init; }

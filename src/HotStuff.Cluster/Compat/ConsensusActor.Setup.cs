@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -53,7 +54,7 @@ public sealed partial class ConsensusActor
             Epochs = null,
             Driver = default,
             Store = Store,
-            Stored = null,
+            Backend = HeapState.Unused,
             ExecutesQuickly = false,
             Peers = Peers,
             Crypto = Crypto,

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -68,7 +69,7 @@ public sealed partial class ExecutorActor
         {
             Chain = Chain,
             State = State,
-            Stored = null,
+            Backend = new HeapState(State, Chain, Store.Snapshots),
             Height = new ExecutedHeight(),
             Store = Store,
             StoreKeepsBlocks = false,
@@ -77,7 +78,7 @@ public sealed partial class ExecutorActor
             Snapshots = Snapshots,
             Counters = Counters ?? new NodeCounters(),
             Traces = Traces,
-            Time = TimeProvider.System,
+            Time = HostRuntime.Default.Time,
         };
     }
 }

@@ -63,7 +63,7 @@ public sealed partial class GatewayActor
             DescribeNode = DescribeNode,
             RecordsMetrics = true,
             Traces = Traces,
-            Time = TimeProvider.System,
+            Time = HostRuntime.Default.Time,
         };
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -34,7 +35,7 @@ public sealed partial class SnapshotActor
             Verifier = Verifier,
             LimitsIn = _ => Limits,
             Store = Store,
-            Stored = null,
+            Backend = HeapState.Unused,
             Served = null,
             Peers = Peers,
         };

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -47,7 +48,7 @@ public sealed partial class SyncActor
             VerifierOf = VerifierOf ?? (_ => Verifier),
             LimitsIn = _ => Limits,
             Store = Store,
-            Checkpoints = null,
+            Backend = HeapState.Unused,
             Served = null,
             Peers = Peers,
             Counters = Counters,

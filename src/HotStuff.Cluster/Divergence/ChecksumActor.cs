@@ -63,11 +63,11 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
             + "deterministic, or its binary, memory or disk is faulty (hotstuff rehearse finds the command)",
             height.Number);
         // Otherwise a restart would resume from the wrong state on disk, and no longer report it.
-        setup.Stored?.Distrust();
+        setup.Backend.Distrust();
     }
 
-    /// <summary>The actor's dependencies. <paramref name="Stored"/> is null unless the state machine keeps its state in entries.</summary>
-    internal sealed record Setup(ReplicaId Self, Committee Committee, BlockChecksums Own, StoredState? Stored, IActorRef Peers);
+    /// <summary>The actor's dependencies.</summary>
+    internal sealed record Setup(ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers);
 
     /// <summary>Starts the exchange of an interval.</summary>
     internal sealed record Exchange;

@@ -146,7 +146,8 @@ internal sealed class EpochOperations(
         signer?.Problem is not null || epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
 
     private ClientOptions ClientsOf(string? file) =>
-        new() { Genesis = genesis, EpochFile = file, KnownEpoch = epochs.Current, Tls = settings.Tls };
+        new ClientOptions { Genesis = genesis, EpochFile = file, KnownEpoch = epochs.Current, Tls = settings.Tls }
+            .On(RuntimeSetup.Of(system));
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion

@@ -24,9 +24,12 @@ internal sealed class EpochFactory(
     KnownEpochs known,
     Func<EpochConfiguration, IReplicaSigner> signerIn,
     IClientKeys? clients,
-    int latestVersion)
+    int latestVersion,
+    HostRuntime runtime)
 {
     public KnownEpochs Known => known;
+
+    public HostRuntime Runtime => runtime;
 
     /// <summary>The epoch that the replica is in, according to its last committed block and its safety record.</summary>
     public Epoch Stored()
@@ -61,7 +64,7 @@ internal sealed class EpochFactory(
             record ?? SafetyRecord.Initial(opening),
             committed,
             store.Uncommitted(),
-            Link.RandomValue())
+            runtime.RandomNumber())
         {
             StoppedCleanly = stoppedCleanly,
             Certificate = store.LastCertificate,

@@ -14,6 +14,7 @@ namespace HotStuff.Cluster;
 internal sealed class NodeEpochs
 {
     private readonly ReplicaId _self;
+    private readonly TimeProvider _time;
     private readonly NodeSettings _settings;
     private readonly IReplicaStore _store;
     private readonly EpochConfiguration? _next;
@@ -25,8 +26,15 @@ internal sealed class NodeEpochs
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
     private NodeEpochs(
-        NodeSettings settings, Genesis genesis, IReplicaSigner signer, IReplicaStore store, EpochConfiguration? next, int latestVersion)
+        NodeSettings settings,
+        Genesis genesis,
+        IReplicaSigner signer,
+        IReplicaStore store,
+        EpochConfiguration? next,
+        int latestVersion,
+        HostRuntime runtime)
     {
+        _time = runtime.Time;
         _self = signer.Replica;
         _signer = signer is ReplicaSigner own
             ? new KeyFileSigner(own, settings.KeyFile, (line, isProblem) => KeyFilesChanged?.Invoke(line, isProblem))
@@ -40,15 +48,15 @@ internal sealed class NodeEpochs
         _store = store;
         _next = next;
         LatestVersion = latestVersion;
-        Certificate = new OwnCertificate(genesis.ChainId, () => _signer, TimeProvider.System);
+        Certificate = new OwnCertificate(genesis.ChainId, () => _signer, _time);
         var secret = settings.Ops.SecretFile is { } file ? MemberSecret.Load(file) : null;
         MemberSecurity = new ReplicaSecurity(
             settings.Tls,
             genesis.ChainId,
-            new OwnCertificate(genesis.ChainId, () => _signer, TimeProvider.System) { Secret = secret },
+            new OwnCertificate(genesis.ChainId, () => _signer, _time) { Secret = secret },
             Verify,
             replicaAt: null,
-            TimeProvider.System)
+            _time)
         {
             AdmitsMembersOnly = true,
             Secret = secret,
@@ -59,7 +67,7 @@ internal sealed class NodeEpochs
         Known = new KnownEpochs(genesis, store.Handovers);
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
-        Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion);
+        Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion, runtime);
         _current = Known.Chain.Find(Factory.Stored())
             ?? throw new StoreException(
                 "the store has blocks of an epoch but not that epoch's start, which happens after running a binary that does not support "
@@ -135,7 +143,13 @@ internal sealed class NodeEpochs
     /// <summary>Reads the epochs from the store.</summary>
     /// <exception cref="HotStuffException">The stored epochs are incomplete, or none has this replica and its keys.</exception>
     public static NodeEpochs Open(
-        NodeSettings settings, Genesis genesis, IReplicaSigner signer, IReplicaStore store, EpochConfiguration? next, int latestVersion)
+        NodeSettings settings,
+        Genesis genesis,
+        IReplicaSigner signer,
+        IReplicaStore store,
+        EpochConfiguration? next,
+        int latestVersion,
+        HostRuntime runtime)
     {
         // Finish installing a fetched snapshot if a crash interrupted that.
         if (store.Snapshots.All is [.., { Certificate: not null } fetched] && fetched.Height > store.CommittedHeight
@@ -144,7 +158,7 @@ internal sealed class NodeEpochs
             store.Restart(root);
         }
 
-        var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion);
+        var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion, runtime);
         if (settings.MovedTo is { } host)
             epochs.Addresses.Take(epochs.Notice(epochs.Self.Address with { Host = host }));
 
@@ -168,7 +182,7 @@ internal sealed class NodeEpochs
     public AddressNotice Notice() => Notice(Self.Address);
 
     private AddressNotice Notice(ReplicaAddress address) =>
-        AddressNotice.Create(_signer, _current.ChainId, address, TimeProvider.System.GetUtcNow());
+        AddressNotice.Create(_signer, _current.ChainId, address, _time.GetUtcNow());
 
     /// <summary>
     /// Verifies an identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to learn that

@@ -37,6 +37,7 @@ internal sealed class ReplicaEpochs(
     public (Replica Replica, Effect Executed) EnterAtCheckpoint(Block root)
     {
         var end = factory.Known.Chain.UpTo(root.Epoch).End!;
+        factory.Runtime.Reached(RarePath.EpochJoinedAtCheckpoint);
         store.Restart(root);
         return (Enter(root, end.Opening, knowsItsPast: false), new Effect.Restart(root));
     }
@@ -51,7 +52,7 @@ internal sealed class ReplicaEpochs(
         var committee = factory.Known.Chain.Find(_current)!.Committee;
         var answer = other.Message is EpochEnd end && Learn(end.Handover)
             ? new Inquiry(self, 0) { InEpoch = end.Epoch.Next }
-            : _succession.AnswerTo(committee, other.From, other.Message, TimeSpan.FromMilliseconds(Environment.TickCount64));
+            : _succession.AnswerTo(committee, other.From, other.Message, factory.Runtime.Time.GetElapsedTime(0));
         // A reply about a later epoch may have been lost. Ask again, but skip the epochs already known.
         var latest = factory.Known.Chain.Latest.Epoch;
         if (answer is Inquiry inquiry && inquiry.InEpoch < latest && latest < other.Message.Epoch)

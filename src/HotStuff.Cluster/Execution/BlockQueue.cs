@@ -5,13 +5,13 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
+/// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway or the disk is behind.</summary>
 /// <remarks>
 /// An executor that is slower than the other replicas would fill its memory with queued blocks. When it is far behind, it therefore reads
 /// the blocks from the store, a few per actor run. <paramref name="scheduleRun"/> requests <see cref="Continue"/> through the executor's
-/// mailbox.
+/// mailbox, after a delay.
 /// </remarks>
-internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action scheduleRun)
+internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action<TimeSpan> scheduleRun)
 {
     // Size in bytes at which the collected results are sent to the gateway.
     private const long LongResults = 1024 * 1024;
@@ -24,6 +24,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
     // Height of the last committed block that was not queued.
     private Height _skipped;
     private bool _isScheduled;
+    private bool _isPaused;
 
     private Height Queued => new(setup.State.Height.Number + _blocks.Count);
 
@@ -52,17 +53,18 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
 
     public void Execute()
     {
-        while (_blocks.Count > 0 && !backlog.IsFull)
+        while (_blocks.Count > 0 && !backlog.IsFull && !_isPaused)
             ExecuteBatch();
         if (_isScheduled || _skipped <= Queued || backlog.IsFull)
             return;
         _isScheduled = true;
-        scheduleRun();
+        scheduleRun(TimeSpan.Zero);
     }
 
     public void Continue()
     {
         _isScheduled = false;
+        _isPaused = false;
         while (_blocks.Count < BlocksPerRun && _skipped > Queued)
         {
             // A block is missing only if a fetched snapshot has replaced it, and the executor is about to be told so.
@@ -74,19 +76,31 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         Execute();
     }
 
+    private bool TryPause()
+    {
+        var pause = setup.Backend.TakePause();
+        if (pause == TimeSpan.Zero)
+            return false;
+        _isPaused = true;
+        _isScheduled = true;
+        scheduleRun(pause);
+        return true;
+    }
+
     private void ExecuteBatch()
     {
         var (results, took, bytes) = (new List<SegmentResults>(), new List<TimeSpan>(), 0L);
-        while (bytes < LongResults && _blocks.TryDequeue(out var block))
+        while (bytes < LongResults && _blocks.Count > 0 && !TryPause())
         {
-            var started = setup.Traces is null ? 0 : TimeProvider.System.GetTimestamp();
+            var block = _blocks.Dequeue();
+            var started = setup.Traces is null ? 0 : setup.Time.GetTimestamp();
             var executed = setup.Execute(block, took);
-            setup.Traces?.Executed(block, TimeProvider.System.GetElapsedTime(started));
+            setup.Traces?.Executed(block, setup.Time.GetElapsedTime(started));
             results.AddRange(executed);
             bytes += executed.Sum(segment => (long)segment.Encoded.Length);
             if (setup.State.IsSnapshotDue)
                 takeSnapshot(block);
-            setup.Stored?.AfterBlock(block);
+            setup.Backend.AfterBlock(block);
         }
 
         setup.Height.Value = setup.State.Height;

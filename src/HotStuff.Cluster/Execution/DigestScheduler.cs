@@ -32,7 +32,7 @@ internal sealed class DigestScheduler(ExecutorSetup setup, Action<TimeSpan> call
     public void Answer()
     {
         var started = setup.Time.GetTimestamp();
-        Digest? digest = setup.Stored is { HasDigest: false } ? null : setup.State.Digest();
+        var digest = setup.Backend.Digest();
         _ended = setup.Time.GetTimestamp();
         _cost = setup.Time.GetElapsedTime(started, _ended);
         foreach (var (inquiry, asker) in _waiting)

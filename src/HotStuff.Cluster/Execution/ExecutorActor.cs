@@ -22,6 +22,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly StateRecovery _recovery;
     private IActorRef _sync = ActorRefs.Nobody;
     private SnapshotInProgress? _snapshot;
+    private ITimer? _pause;
     private bool _isWatchingQueries;
 
     private ExecutorActor(ExecutorSetup setup, Height committed)
@@ -31,8 +32,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _recovery = new StateRecovery(setup, _log);
         var self = Self;
         var answer = new AnswerQuery();
-        _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, () => self.Tell(new ExecuteMore()));
-        setup.Stored?.Failed = () => self.Tell(new StateFailed());
+        _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, pause => ExecuteAfter(pause, self));
+        setup.Backend.Failed = () => self.Tell(new StateFailed());
         _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(answer)) { Time = setup.Time };
         _digests = new DigestScheduler(
             setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
@@ -61,7 +62,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     }
 
     /// <inheritdoc/>
-    protected override void PostStop() => EndSnapshot();
+    protected override void PostStop()
+    {
+        _pause?.Dispose();
+        EndSnapshot();
+    }
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -79,7 +84,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _queries.OnExecuted();
                 break;
             case StateFailed:
-                _setup.Stored!.ThrowIfFailed();
+                _setup.Backend.ThrowIfFailed();
                 break;
             case SyncReady ready:
                 _sync = ready.Sync;
@@ -156,6 +161,20 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _queries.OnExecuted();
     }
 
+    /// <summary>Akka's timers are too coarse for pauses of a few milliseconds.</summary>
+    private void ExecuteAfter(TimeSpan pause, IActorRef self)
+    {
+        if (pause == TimeSpan.Zero)
+        {
+            self.Tell(new ExecuteMore());
+            return;
+        }
+
+        RuntimeSetup.Of(Context.System).Reached(RarePath.ExecutionPaused);
+        _pause?.Dispose();
+        _pause = _setup.Time.CreateTimer(_ => self.Tell(new ExecuteMore(), ActorRefs.NoSender), null, pause, Timeout.InfiniteTimeSpan);
+    }
+
     private void OnAcknowledged(ResultsAcknowledged acknowledged)
     {
         _backlog.Acknowledge(acknowledged.Bytes);
@@ -182,6 +201,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         State.MarkSnapshot();
         if (_snapshot is { } inFlight && SnapshotRank.Of(inFlight.Block.Id) >= SnapshotRank.Of(block.Id))
             return;
+        if (_snapshot is not null)
+            RuntimeSetup.Of(Context.System).Reached(RarePath.SnapshotAbandoned);
         EndSnapshot();
         _snapshot = new SnapshotInProgress(block, _setup);
         _snapshot.Begin(Self);

@@ -14,8 +14,7 @@ internal sealed record ExecutorSetup
     /// <summary>The initial state.</summary>
     public required ReplicatedState State { get; init; }
 
-    /// <summary>Null unless the state machine keeps its state in entries.</summary>
-    public required StoredState? Stored { get; init; }
+    public required IStateBackend Backend { get; init; }
 
     /// <summary>Publishes the executed height to other threads.</summary>
     public required ExecutedHeight Height { get; init; }

@@ -29,8 +29,7 @@ internal sealed class QueryScheduler(
     private bool _isScheduled;
     private long? _warned;
 
-    /// <summary>Measures the wait for a block.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    public TimeProvider Time { get; init; } = HostRuntime.Default.Time;
 
     public bool HasWaiting => _waiting.Count > 0;
 
@@ -60,9 +59,9 @@ internal sealed class QueryScheduler(
     {
         _isScheduled = false;
         var (client, next) = _ready.Next();
-        var started = TimeProvider.System.GetTimestamp();
+        var started = Time.GetTimestamp();
         next();
-        _ready.Charge(client, TimeProvider.System.GetElapsedTime(started));
+        _ready.Charge(client, Time.GetElapsedTime(started));
         ScheduleNext();
     }
 
@@ -130,9 +129,9 @@ internal sealed class QueryScheduler(
     private void Warn(Exception exception)
     {
         counters?.QueryFailed();
-        if (_warned is { } last && TimeProvider.System.GetElapsedTime(last) < BetweenWarnings)
+        if (_warned is { } last && Time.GetElapsedTime(last) < BetweenWarnings)
             return;
-        _warned = TimeProvider.System.GetTimestamp();
+        _warned = Time.GetTimestamp();
         log.Warning(exception, "the state machine failed to answer a query; further failures are counted, and logged once a minute");
     }
 

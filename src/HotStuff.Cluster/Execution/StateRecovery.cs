@@ -21,14 +21,9 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
     public void Start(Height committed)
     {
-        if (setup.Stored is { } stored)
-            stored.Start(RestoreNewest);
-        else
-            RestoreNewest();
+        setup.Backend.Start(committed);
         if (!TryReplay(committed))
             MarkMissing();
-
-        void RestoreNewest() => _ = setup.Store.Snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse().Any(TryRestore);
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>
@@ -57,7 +52,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
             setup.Execute(next, took: null);
             if (setup.State.IsSnapshotDue)
                 setup.State.MarkSnapshot();
-            setup.Stored?.AfterBlock(next);
+            setup.Backend.AfterBlock(next);
         }
 
         if (committed > Height.Genesis)
@@ -75,7 +70,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         {
             throw new StoreException(
                 "the data directory has neither a snapshot nor all committed blocks, and there is no other replica to fetch them from: "
-                + (setup.Stored?.Checkpoints.Damage is { } damage ? $"{damage}; " : "")
+                + (setup.Backend.Damage is { } damage ? $"{damage}; " : "")
                 + "check the disk, and restore the directory from a backup");
         }
 
@@ -86,24 +81,6 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     }
 
     private bool TryRestore(Block root) =>
-        setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id) is { } snapshot && TryRestore(snapshot);
-
-    private bool TryRestore(StoredSnapshot snapshot)
-    {
-        using var contents = setup.Store.Snapshots.Open(snapshot.Manifest.Digest);
-        try
-        {
-            if (contents is null)
-                return false;
-            if (setup.Stored is { } stored)
-                return stored.TryRestore(snapshot.Manifest, contents);
-            setup.State.Restore(contents, setup.Chain);
-            return true;
-        }
-        catch (InvalidDataException) when (contents!.IsBroken)
-        {
-            log.Warning("the snapshot at height {0} is damaged", snapshot.Height.Number);
-            return false;
-        }
-    }
+        setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id) is { } snapshot
+        && setup.Backend.TryRestore(snapshot.Manifest);
 }

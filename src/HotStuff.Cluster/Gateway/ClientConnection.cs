@@ -178,10 +178,10 @@ public sealed class ClientConnection
         _credit.Update();
     }
 
-    /// <summary>Takes ownership of an accepted socket and serves it until the connection ends.</summary>
-    internal async Task<ClientDisconnect> RunAsync(Socket socket)
+    /// <summary>Takes ownership of an accepted connection and serves it until the connection ends.</summary>
+    internal async Task<ClientDisconnect> RunAsync(Stream accepted)
     {
-        await using var connection = new NetworkStream(socket, ownsSocket: true);
+        await using var connection = accepted;
         var (secured, failure) = await SecureAsync(connection);
         await using var stream = secured ?? connection;
         if (failure is { } failed)
@@ -190,17 +190,17 @@ public sealed class ClientConnection
             return (ClientDisconnect)_reason;
         }
 
-        var sending = WriteAsync(stream, _ending.Token);
+        var sending = _outbox.RunAsync(stream, _ending.Token);
         try
         {
             End(await ReadAsync(stream), atOnce: false);
             _outbox.Complete();
-            await FinishAsync(socket, sending);
+            await FinishAsync(connection, sending);
         }
         finally
         {
-            await _ending.CancelAsync();
-            socket.Dispose();
+            await _options.Runtime.CancelAsync(_ending);
+            await connection.DisposeAsync();
             await sending;
             _credit.End();
         }
@@ -210,25 +210,22 @@ public sealed class ClientConnection
         return reason;
     }
 
-    /// <summary>Writes the queued frames. Simulations call this and <see cref="HandleAll"/> in place of <see cref="RunAsync"/>.</summary>
-    internal Task WriteAsync(Stream stream, CancellationToken cancellation) => _outbox.RunAsync(stream, cancellation);
-
     // The first reason wins. atOnce discards queued frames. Cancellation callbacks do not run on the caller's thread.
     private void End(ClientDisconnect reason, bool atOnce)
     {
         if (Interlocked.CompareExchange(ref _reason, (int)reason, -1) != -1 || !atOnce)
             return;
         _outbox.Drop();
-        _ = _ending.CancelAsync();
+        _ = _options.Runtime.CancelAsync(_ending);
     }
 
     // Allows a moment for sending the last frames, such as the reason why the client is rejected.
-    private async Task FinishAsync(Socket socket, Task sending)
+    private async Task FinishAsync(Stream connection, Task sending)
     {
         try
         {
             await sending.WaitAsync(TimeSpan.FromSeconds(1), _options.TimeProvider, _ending.Token);
-            socket.Shutdown(SocketShutdown.Send);
+            (connection as NetworkStream)?.Socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException or SocketException)
         {
@@ -281,7 +278,7 @@ public sealed class ClientConnection
                 if (_needsBytes && read.IsCompleted)
                     return ClientDisconnect.Gone;
                 await _throttle.WaitAsync(_ending.Token);
-                await _credit.WaitAsync(_ending.Token);
+                await _credit.WaitAsync(_options.Runtime, _ending.Token);
             }
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
@@ -299,7 +296,7 @@ public sealed class ClientConnection
     }
 
     /// <summary>Handles complete frames while there is credit. Returns the reason to end the connection, or null.</summary>
-    internal ClientDisconnect? HandleAll(ref ReadOnlySequence<byte> buffer)
+    private ClientDisconnect? HandleAll(ref ReadOnlySequence<byte> buffer)
     {
         _needsBytes = false;
         while (MayRead)

@@ -93,7 +93,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         if (options.Signatures is { } signatures)
         {
             outbox.ClientNonce = hello.Nonce;
-            _nonce = ConnectionStatements.NewNonce();
+            _nonce = ConnectionStatements.NewNonce(options.Runtime);
             welcome.Height = (ulong)signatures.Height().Number;
             welcome.Nonce = _nonce;
         }

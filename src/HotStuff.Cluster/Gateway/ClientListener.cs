@@ -26,7 +26,7 @@ public sealed class ClientListener : IAsyncDisposable
 
     private readonly ClientListenerOptions _options;
     private readonly IClientHandler _handler;
-    private readonly Socket _socket;
+    private readonly IListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConnectionLimit<ClientConnection> _connections;
     private readonly Lock _backlog = new();
@@ -42,24 +42,24 @@ public sealed class ClientListener : IAsyncDisposable
     private long _warned;
     private int _isDisposed;
 
-    private ClientListener(ClientListenerOptions options, IClientHandler handler, Socket socket)
+    private ClientListener(ClientListenerOptions options, IClientHandler handler, IListener listener)
     {
         _options = options;
         _handler = handler;
-        _socket = socket;
+        _listener = listener;
         _connections = new(options.MaxConnections, one => !one.IsBusy && one.Idle >= MinIdle, one => one.End(ClientDisconnect.MadeRoom))
         {
             IsClosing = one => one.IsEnding,
+            Runtime = options.Runtime,
         };
         _credit = new SharedCredit(options.MaxQueuedBytesInAll);
         _overhead = new OverheadThrottle.Shared(options.MaxOverheadRate);
-        LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
         _checking = options.TimeProvider.CreateTimer(_ => CheckReading(), null, CheckInterval, CheckInterval);
-        _accepting = Task.Run(() => TcpPort.AcceptAsync(socket, Begin, options.TimeProvider, _stop.Token));
+        _accepting = options.Runtime.Run(() => listener.AcceptAsync(Begin, _stop.Token));
     }
 
     /// <summary>The address and port in use.</summary>
-    public IPEndPoint LocalEndPoint { get; }
+    public IPEndPoint LocalEndPoint => _listener.LocalEndPoint;
 
     /// <summary>Open connections, including rejected ones not yet closed.</summary>
     public int Connections => _connections.Count;
@@ -93,8 +93,7 @@ public sealed class ClientListener : IAsyncDisposable
             throw new ArgumentException("Signatures must be set if, and only if, the chain has signed commands", nameof(options));
         try
         {
-            var addresses = await TcpPort.ResolveAsync(options.Host, cancellation);
-            return new ClientListener(options, handler, TcpPort.Listen(addresses[0], options.Port, backlog: 512));
+            return new ClientListener(options, handler, await options.Runtime.ListenAsync(options.Host, options.Port, cancellation));
         }
         catch (SocketException e)
         {
@@ -109,9 +108,9 @@ public sealed class ClientListener : IAsyncDisposable
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
 
-        await _stop.CancelAsync();
+        await _options.Runtime.CancelAsync(_stop);
         await _checking.DisposeAsync();
-        _socket.Dispose();
+        _listener.Dispose();
         await _accepting;
         foreach (var connection in _connections.All)
             connection.Close();
@@ -119,21 +118,21 @@ public sealed class ClientListener : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private void Begin(Socket socket, IPEndPoint remote)
+    private void Begin(Stream stream, IPEndPoint remote)
     {
         Interlocked.Increment(ref _accepted);
         var isOverrun = _connections.Count >= _options.MaxConnections + MaxRefusals;
         var isRefused = !_connections.TryMakeRoom((open, idle) => ChooseEvicted(open, idle, remote.Address));
         if (isOverrun)
         {
-            socket.Dispose();
+            stream.Dispose();
             Count(ClientDisconnect.TooManyConnections);
             return;
         }
 
         var connection = new ClientConnection(
             remote, _options, _handler, isRefused, _traffic, _credit, _waitingCredit, _overhead, CheckBacklog);
-        _connections.Serve(connection, () => ServeAsync(connection, socket));
+        _connections.Serve(connection, () => ServeAsync(connection, stream));
     }
 
     /// <summary>
@@ -174,11 +173,11 @@ public sealed class ClientListener : IAsyncDisposable
             connection.CheckReading();
     }
 
-    private async Task ServeAsync(ClientConnection connection, Socket socket)
+    private async Task ServeAsync(ClientConnection connection, Stream stream)
     {
         try
         {
-            var reason = await connection.RunAsync(socket);
+            var reason = await connection.RunAsync(stream);
             Count(reason);
             if (reason == ClientDisconnect.SlowReader)
                 WarnOfSlow(connection);
@@ -191,6 +190,7 @@ public sealed class ClientListener : IAsyncDisposable
 
     private void WarnOfSlow(ClientConnection connection)
     {
+        _options.Runtime.Reached(RarePath.SlowReaderDisconnected);
         var (before, now) = (Interlocked.Read(ref _warned), _options.TimeProvider.GetTimestamp());
         if ((before != 0 && _options.TimeProvider.GetElapsedTime(before, now) < BetweenWarnings)
             || Interlocked.CompareExchange(ref _warned, now, before) != before)

@@ -35,7 +35,10 @@ public sealed record ClientListenerOptions
     public int Port { get; init; }
 
     /// <summary>The clock.</summary>
-    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+    public TimeProvider TimeProvider { get; init; } = HostRuntime.Default.Time;
+
+    /// <summary>Sockets, threads and randomness.</summary>
+    internal HostRuntime Runtime { get; init; } = HostRuntime.Default;
 
     /// <summary>This program's version, for the Welcome.</summary>
     public string Version { get; init; } = "";

@@ -75,14 +75,14 @@ internal sealed class ReadingCredit(
     /// </summary>
     public void Update() => Count(0, 0, 0);
 
-    public Task WaitAsync(CancellationToken cancellation)
+    public Task WaitAsync(HostRuntime runtime, CancellationToken cancellation)
     {
         lock (_lock)
         {
             if (HasCapacity)
                 return Task.CompletedTask;
             _waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _waiter.Task.WaitAsync(cancellation);
+            return runtime.Relay(_waiter.Task).WaitAsync(cancellation);
         }
     }
 

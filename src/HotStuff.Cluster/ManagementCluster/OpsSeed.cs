@@ -51,10 +51,10 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
         return new ReplicaSecurity(
             settings.Tls,
             default,
-            new OwnCertificate(default, () => null, TimeProvider.System) { Secret = secret },
+            new OwnCertificate(default, () => null, HostRuntime.Default.Time) { Secret = secret },
             (_, _, _) => false,
             replicaAt: null,
-            TimeProvider.System)
+            HostRuntime.Default.Time)
         {
             AdmitsMembersOnly = true,
             Secret = secret,

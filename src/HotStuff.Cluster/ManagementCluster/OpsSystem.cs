@@ -134,7 +134,7 @@ public sealed class OpsSystem
     {
         if (Cluster.State.Members.Any(member => member.Address != Cluster.SelfAddress))
         {
-            using var timeout = new CancellationTokenSource(_leaveTimeout);
+            using var timeout = new CancellationTokenSource(_leaveTimeout, HostRuntime.Default.Time);
             await Cluster.LeaveAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -158,7 +158,7 @@ public sealed class OpsSystem
             catch (SettingsException)
             {
                 // The system may need a moment to free the port.
-                await Task.Delay(SeedInterval);
+                await Task.Delay(SeedInterval, HostRuntime.Default.Time);
             }
         }
     }

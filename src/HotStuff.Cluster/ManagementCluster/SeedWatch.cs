@@ -37,7 +37,7 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
     public static async Task<bool> CanConnectAsync(Address address)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var timeout = new CancellationTokenSource(ConnectTimeout);
+        using var timeout = new CancellationTokenSource(ConnectTimeout, HostRuntime.Default.Time);
         try
         {
             await socket.ConnectAsync(address.Host, address.Port!.Value, timeout.Token);

@@ -29,7 +29,7 @@ public sealed class CommandTraces
         _replica = replica.ToString();
     }
 
-    private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
+    private static DateTimeOffset Now => HostRuntime.Default.Time.GetUtcNow();
 
     /// <summary>Creates a replica's tracer; null if tracing is off.</summary>
     public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) =>

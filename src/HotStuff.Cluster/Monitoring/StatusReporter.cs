@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster.Clients;
@@ -18,11 +17,9 @@ internal sealed class StatusReporter(
     NodeShutdown shutdown)
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BetweenPeaks = TimeSpan.FromSeconds(1);
 
-    private readonly long _started = TimeProvider.System.GetTimestamp();
-    private readonly CommitWatch _commits = new(TimeProvider.System);
-    private PeakMemory? _peak;
+    private readonly long _started = opened.Runtime.Time.GetTimestamp();
+    private readonly CommitWatch _commits = new(opened.Runtime.Time);
 
     public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
     {
@@ -41,8 +38,9 @@ internal sealed class StatusReporter(
         // Ask until there is an answer, because a full mailbox drops the request.
         while (!shutdown.HasBegun)
         {
-            var answer = actors.Consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), AnswerBound);
-            await Task.WhenAny(answer, shutdown.WhenStopped);
+            using var bound = new CancellationTokenSource(AnswerBound, opened.Runtime.Time);
+            var answer = actors.Consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), bound.Token);
+            await Task.WhenAny(opened.Runtime.Relay(answer), opened.Runtime.Relay(shutdown.WhenStopped));
             if (answer.IsCompletedSuccessfully)
                 return true;
         }
@@ -55,8 +53,7 @@ internal sealed class StatusReporter(
     {
         var evidence = opened.Store.Evidence;
         var checkpoint = opened.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null);
-        var cpu = Environment.CpuUsage;
-        var resident = Environment.WorkingSet;
+        var usage = opened.Environment.MeasureProcess();
         return new NodeStatus
         {
             Replica = opened.Self,
@@ -83,16 +80,16 @@ internal sealed class StatusReporter(
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,
             PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? opened.Epochs.Known.NextAsJson : null,
-            Uptime = TimeProvider.System.GetElapsedTime(_started),
-            CpuSeconds = cpu.TotalTime.TotalSeconds,
-            RssBytes = resident,
+            Uptime = opened.Runtime.Time.GetElapsedTime(_started),
+            CpuSeconds = usage.Cpu.TotalSeconds,
+            RssBytes = usage.ResidentBytes,
             OpsMembers = ops.Current?.Members.Count ?? 0,
             Checkpoint = checkpoint?.Height ?? Height.Genesis,
             Oldest = opened.Store.OldestHeight,
             BlocksFetched = actors.Counters.BlocksFetched,
             SnapshotsFetched = actors.Counters.SnapshotsFetched,
             EvidenceCount = evidence.Count,
-            Resources = Resources(cpu.UserTime, resident),
+            Resources = Resources(usage),
             Evidence = inquiry.WithEvidence
                 ? [.. evidence.Take(NodeStatus.MaxEvidence)
                     .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
@@ -102,24 +99,23 @@ internal sealed class StatusReporter(
 
     private async Task<StatusInquiry> AskAsync(bool withDigest, CancellationToken cancellation)
     {
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        bound.CancelAfter(AnswerBound);
+        using var bound = new Deadline(AnswerBound, opened.Runtime.Time, cancellation);
         return await actors.Gateway.Ask<StatusInquiry>(new StatusInquiry(this, 0, withDigest), bound.Token);
     }
 
     // A peer stays authenticated after its process exits, so the connection is checked too.
     private bool IsReached(PeerLink link) => link.Proven && ConsensusSystem.IsConnected(opened.System, link.Target);
 
-    private NodeResources Resources(TimeSpan userTime, long resident)
+    private NodeResources Resources(ProcessUsage usage)
     {
         var transport = TransportCounters.Of(opened.System);
         return new NodeResources
         {
-            CpuUserSeconds = userTime.TotalSeconds,
-            RssPeakBytes = Math.Max(resident, RecentPeak()),
-            GcPause = GC.GetTotalPauseDuration(),
-            GcCount = GC.CollectionCount(0),
-            AllocatedBytes = GC.GetTotalAllocatedBytes(),
+            CpuUserSeconds = usage.UserCpu.TotalSeconds,
+            RssPeakBytes = usage.PeakResidentBytes,
+            GcPause = usage.GcPause,
+            GcCount = usage.GcCount,
+            AllocatedBytes = usage.AllocatedBytes,
             PeerBytesSent = transport.BytesSent,
             PeerBytesReceived = transport.BytesReceived,
             ClientBytesSent = clientPort.BytesSent,
@@ -127,15 +123,4 @@ internal sealed class StatusReporter(
             Flushes = actors.Counters.Flushes,
         };
     }
-
-    // On Linux, Process reads one file per thread. The value is cached, because every client that was idle requests a status.
-    private long RecentPeak()
-    {
-        if (_peak is { } known && Stopwatch.GetElapsedTime(known.At) < BetweenPeaks)
-            return known.Bytes;
-        using var process = Process.GetCurrentProcess();
-        return (_peak = new PeakMemory(process.PeakWorkingSet64, Stopwatch.GetTimestamp())).Bytes;
-    }
-
-    private sealed record PeakMemory(long Bytes, long At);
 }

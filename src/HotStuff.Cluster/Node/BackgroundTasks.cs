@@ -1,7 +1,7 @@
 namespace HotStuff.Cluster;
 
 /// <summary>Loops that run until the node stops. Disposal cancels them and waits for them.</summary>
-internal sealed class BackgroundTasks : IAsyncDisposable
+internal sealed class BackgroundTasks(HostRuntime runtime) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _tasks = [];
@@ -10,7 +10,7 @@ internal sealed class BackgroundTasks : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
+        await runtime.CancelAsync(_stopping);
         await Task.WhenAll(_tasks);
         _stopping.Dispose();
     }

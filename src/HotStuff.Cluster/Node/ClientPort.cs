@@ -2,13 +2,12 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Cluster.Clients;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
 /// <summary>The node's port for clients. Its counters are 0 until it is open.</summary>
-internal sealed class ClientPort(NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, ILoggingAdapter log)
+internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedNode opened)
 {
     private ClientListener? _listener;
 
@@ -34,11 +33,14 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, Replica
         Action<string> failed,
         CancellationToken cancellation)
     {
+        var epochs = opened.Epochs;
         var address = epochs.Self.Address;
         var options = new ClientListenerOptions
         {
             Committee = genesis.Committee,
-            Replica = self,
+            Replica = opened.Self,
+            Runtime = opened.Runtime,
+            TimeProvider = opened.Runtime.Time,
             Limits = genesis.Limits,
             MaxSegmentBytes = ClientListenerOptions.SegmentBytesOf(genesis.Limits, genesis.Committee.Size),
             Host = settings.Gateway.Host ?? address.Host,
@@ -48,7 +50,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, Replica
             Signatures = signatures,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,
-            Warn = text => log.Warning("{0}", text),
+            Warn = text => opened.System.Log.Warning("{0}", text),
             Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, propose) { Largest = () => epochs.Known.Largest },
         };
         try
@@ -60,12 +62,14 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, Replica
             throw ListenProblem.Of("gateway", "host", options.Host, options.Port, cause);
         }
 
-        _ = _listener.Failed.ContinueWith(
-            task => failed($"the clients' port failed: {task.Exception?.GetBaseException().Message}"),
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted,
-            TaskScheduler.Default);
+        _ = WatchAsync(_listener.Failed, failed);
     }
 
     public ValueTask CloseAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static async Task WatchAsync(Task listener, Action<string> failed)
+    {
+        await listener.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        failed($"the clients' port failed: {listener.Exception?.GetBaseException().Message}");
+    }
 }

@@ -20,10 +20,10 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private readonly IReplicaStore _store = opened.Store;
     private readonly NodeEpochs _epochs = opened.Epochs;
     private readonly ExecutedHeight _executed = new();
-    private readonly ServedCheckpoints _served = new(TimeProvider.System);
+    private readonly ServedCheckpoints _served = new(opened.Runtime.Time);
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
-    private StoredState? _stored;
+    private IStateBackend _backend = HeapState.Unused;
 
     public NodeCounters Counters { get; } = new();
 
@@ -42,6 +42,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
     public ClientSignatures? ClientSignatures { get; private set; }
 
+    private TimeProvider Time => opened.Runtime.Time;
+
     /// <summary>Starts all actors. Consensus starts after those that it drives, and introduces itself to them.</summary>
     /// <param name="stateMachine">A state machine in its initial state.</param>
     /// <param name="misbehave">Makes the replica Byzantine; null for an honest one.</param>
@@ -53,7 +55,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var (current, replica) = _epochs.Begin();
         if (_epochs.ClientKeys is { } clientKeys)
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
-        var state = OpenState(stateMachine);
+        var state = CreateState(stateMachine);
+        _backend = OpenBackend(state);
         _traces = CommandTraces.Create(settings.Traces, opened.Self);
         StartWatch(failed);
 
@@ -63,7 +66,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var executor = StartExecutor(current, state, gateway, snapshots);
         var proofs = StartProofs(current, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
-        var pacemaker = StartWatched("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
+        var pacemaker = StartWatched("pacemaker", PacemakerActor.Props(Time).WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = StartSync(current, peers);
         executor.Tell(new ExecutorActor.SyncReady(sync));
         var checksums = StartChecksums(current, peers);
@@ -79,7 +82,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs, checksums]),
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
-            Stored = _stored,
+            Backend = _backend,
             ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
             Peers = peers,
             Crypto = crypto,
@@ -101,42 +104,47 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
 
-    public async ValueTask StopAsync()
-    {
-        await AkkaLogs.DrainAsync(_system);
-        await _system.Terminate();
-    }
+    public ValueTask StopAsync() => new(opened.Environment.StopSystemAsync(_system));
 
     /// <summary>Closes the state's database, if it has one. Call it after <see cref="StopAsync"/>.</summary>
-    public void Dispose() => _stored?.Dispose();
+    public void Dispose() => _backend.Dispose();
 
-    private ReplicatedState OpenState(IStateMachine stateMachine)
-    {
-        var state = new ReplicatedState(
-            stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
+    private ReplicatedState CreateState(IStateMachine stateMachine) =>
+        new(stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
         {
             VersionIn = _epochs.VersionIn,
             LimitsIn = _epochs.Known.LimitsIn,
-            Clock = TimeProvider.System,
+            Clock = Time,
         };
+
+    private IStateBackend OpenBackend(ReplicatedState state)
+    {
         if (state.Stored is null)
-            return state;
-        IStateDisk disk = settings.Durability == Durability.Memory
-            ? new MemoryDisk()
-            : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes);
-        _stored = new StoredState(new StoredState.Setup(state, genesis.ChainId, _store, disk, settings.State.IsOnDisk)
+            return new HeapState(state, genesis.ChainId, _store.Snapshots) { SnapshotDamaged = WarnOfDamage };
+        var disk = opened.Environment.OpenStateDisk(settings);
+        return new StoredState(new StoredState.Setup(state, genesis.ChainId, _store, disk, settings.State.IsOnDisk)
         {
+            Runtime = opened.Runtime,
             HasPeers = _epochs.Current.Committee.Size > 1,
+            SnapshotDamaged = WarnOfDamage,
             Passes = settings.State.Passes ?? (_ => { }),
+            BatchCommands = settings.State.BatchCommands,
         });
-        return state;
+
+        void WarnOfDamage(Height height) => _system.Log.Warning("the snapshot at height {0} is damaged", height.Number);
     }
 
     private void StartWatch(Action<string> failed)
     {
         _watch = _system.ActorOf(NodeWatch.Props(failed), "watch");
         _system.EventStream.Subscribe(_watch, typeof(Error));
-        _ = _system.WhenTerminated.ContinueWith(_ => failed("the consensus actor system terminated"), TaskScheduler.Default);
+        _ = WatchSystemAsync();
+
+        async Task WatchSystemAsync()
+        {
+            await _system.WhenTerminated;
+            failed("the consensus actor system terminated");
+        }
     }
 
     private IActorRef StartWatched(string name, Props props)
@@ -162,7 +170,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             DescribeNode = describe,
             RecordsMetrics = settings.RecordsMetrics,
             Traces = _traces,
-            Time = TimeProvider.System,
+            Time = Time,
         });
         return StartWatched("gateway", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher));
     }
@@ -197,7 +205,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Verifier = current.Verifier,
             LimitsIn = _epochs.Known.LimitsIn,
             Store = _store,
-            Stored = _stored,
+            Backend = _backend,
             Served = _served,
             Checksums = Checksums,
             Peers = peers,
@@ -211,7 +219,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Chain = genesis.ChainId,
             State = state,
-            Stored = _stored,
+            Backend = _backend,
             Height = _executed,
             Checksums = Checksums,
             Store = _store,
@@ -221,7 +229,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Snapshots = snapshots,
             Counters = Counters,
             Traces = _traces,
-            Time = TimeProvider.System,
+            Time = Time,
         });
         var dispatcher = settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher;
         return StartWatched("executor", props.WithDispatcher(dispatcher));
@@ -235,10 +243,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             current.Committee.Epoch,
             current.Signer,
             _store.Snapshots,
-            _epochs.Known.LimitsIn)
-        {
-            Checkpoints = _stored?.Checkpoints,
-        });
+            _epochs.Known.LimitsIn,
+            _backend));
         return StartWatched("proofs", props.WithDispatcher(ConsensusSystem.WriterDispatcher));
     }
 
@@ -252,7 +258,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             VerifierOf = _epochs.Known.VerifierOf,
             LimitsIn = _epochs.Known.LimitsIn,
             Store = _store,
-            Checkpoints = _stored?.Checkpoints,
+            Backend = _backend,
             Served = _served,
             Peers = peers,
             Counters = Counters,
@@ -262,7 +268,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private IActorRef StartChecksums(CurrentEpoch current, IActorRef peers)
     {
-        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _stored, peers));
+        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers));
         return StartWatched("checksums", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
     }
 
@@ -273,6 +279,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Epoch = current.Committee.Epoch,
             Checksums = checksums,
+            Time = Time,
         });
         return StartWatched(
             ConsensusSystem.EntryActor, props.WithDispatcher(ConsensusSystem.CryptoDispatcher).WithMailbox(ConsensusSystem.Mailbox));

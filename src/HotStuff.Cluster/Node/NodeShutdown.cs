@@ -3,7 +3,7 @@ using HotStuff.Signer;
 namespace HotStuff.Cluster;
 
 /// <summary>Stops a node once, on request or after a failure. Thread-safe.</summary>
-internal sealed class NodeShutdown(SignerLink? signer)
+internal sealed class NodeShutdown(SignerLink? signer, HostRuntime runtime)
 {
     private readonly TaskCompletionSource<Func<ValueTask>[]> _steps = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<NodeExit> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,7 +33,7 @@ internal sealed class NodeShutdown(SignerLink? signer)
         // End the waits for the signer. Actors that are blocked on an unavailable signer could not stop otherwise.
         signer?.StopWaiting();
         // This task is not awaited. Callers await WhenStopped.
-        _ = Task.Run(() => RunStepsAsync(failure));
+        _ = runtime.Run(() => RunStepsAsync(failure));
     }
 
     private async Task RunStepsAsync(string? failure)

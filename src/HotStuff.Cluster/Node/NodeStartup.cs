@@ -12,6 +12,7 @@ internal static class NodeStartup
 {
     /// <summary>Opens the node's resources, and closes them again if a step fails.</summary>
     public static async Task<OpenedNode> OpenAsync(
+        NodeEnvironment environment,
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
@@ -22,29 +23,25 @@ internal static class NodeStartup
         CancellationToken cancellation)
     {
         CheckSettings(settings, genesis, stateMachine);
-        var next = settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
+        var next = environment.LoadNextEpoch(settings);
         if (settings.MovedTo is null && genesis.Committee.Contains(signer.Replica))
             RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(genesis.Validators[signer.Replica.Index]));
-        var opened = ReplicaStores.Open(
-            settings.Durability == Durability.Memory ? null : settings.DataDirectory,
-            settings.Durability,
-            genesis.ChainId,
-            signer.Replica,
-            genesis.Limits);
+        var opened = environment.OpenStore(settings, genesis, signer.Replica);
         var store = wrap is null ? opened : wrap(opened);
         StepRecorder? recorder = null;
         try
         {
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
-            var epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
+            var epochs = NodeEpochs.Open(
+                settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion, environment.Runtime);
             RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(epochs.Self));
             checkPorts(epochs.Self.Address);
             // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.
             var warmedUp = settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null
                 ? await WarmUp.RunAsync(settings, genesis, cancellation)
                 : null;
-            await epochs.LookAheadAsync(() => PeerDiscovery.AskEpochsAsync(settings, genesis, cancellation));
-            var system = StartSystem(settings, genesis, epochs, loggers);
+            await epochs.LookAheadAsync(() => PeerDiscovery.AskEpochsAsync(settings, genesis, environment.Runtime, cancellation));
+            var system = StartSystem(environment, settings, genesis, epochs, loggers);
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
             return new OpenedNode(signer.Replica, store, epochs, system, recorder);
@@ -78,15 +75,17 @@ internal static class NodeStartup
             throw SettingsReader.Refused("consensus.port", $"{settings.Port}", $"{self.Port}, as in the genesis file, or 0");
     }
 
-    private static ActorSystem StartSystem(NodeSettings settings, Genesis genesis, NodeEpochs epochs, IReadOnlyList<string>? loggers) =>
+    private static ActorSystem StartSystem(
+        NodeEnvironment environment, NodeSettings settings, Genesis genesis, NodeEpochs epochs, IReadOnlyList<string>? loggers) =>
         ConsensusSystem.Start(
+            environment,
             settings,
             NodeEpochs.PeerAddressOf(epochs.Self),
             epochs.Peers,
             genesis.Limits.Largest,
             () => epochs.MaxFrameBytes,
             replicaAt => new ReplicaSecurity(
-                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, TimeProvider.System)
+                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, environment.Runtime.Time)
             {
                 MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
             },

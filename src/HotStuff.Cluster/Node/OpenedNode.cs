@@ -8,6 +8,10 @@ namespace HotStuff.Cluster;
 /// <summary>The resources that a node opens before it starts any actor.</summary>
 internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpochs Epochs, ActorSystem System, StepRecorder? Recorder)
 {
+    public NodeEnvironment Environment { get; } = NodeEnvironment.Of(System);
+
+    public HostRuntime Runtime => Environment.Runtime;
+
     /// <summary>The link to the signer process; null if the node has its keys.</summary>
     public SignerLink? Signer { get; } = (Epochs.Signer as RemoteSigner)?.Link;
 }

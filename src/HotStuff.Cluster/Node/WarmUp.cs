@@ -36,9 +36,9 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
     /// <returns>A line for the log. The replica can start whatever the outcome.</returns>
     public static async Task<string> RunAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
     {
-        var start = TimeProvider.System.GetTimestamp();
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        bound.CancelAfter(settings.WarmUp);
+        var time = HostRuntime.Default.Time;
+        var start = time.GetTimestamp();
+        using var bound = new Deadline(settings.WarmUp, time, cancellation);
         var outcome = "complete";
         await using var warmUp = new WarmUp();
         try
@@ -46,15 +46,15 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
             await warmUp.CommitBlocksAsync(await warmUp.StartAsync(settings, genesis, bound.Token), bound.Token);
             // Wait for the JIT compiler, which runs on its own thread and lags behind.
             for (var compiled = 0L; compiled != (compiled = JitInfo.GetCompiledMethodCount());)
-                await Task.Delay(CompilerPause, bound.Token);
+                await Task.Delay(CompilerPause, time, bound.Token);
         }
         catch (Exception problem) when (problem is OperationCanceledException or HotStuffException or SocketException)
         {
             cancellation.ThrowIfCancellationRequested();
-            outcome = bound.IsCancellationRequested ? "timed out" : problem.Message;
+            outcome = bound.Token.IsCancellationRequested ? "timed out" : problem.Message;
         }
 
-        var seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
+        var seconds = time.GetElapsedTime(start).TotalSeconds;
         return string.Create(CultureInfo.InvariantCulture, $"warm-up of {warmUp.Committed} blocks in {seconds:0.0} s: {outcome}");
     }
 

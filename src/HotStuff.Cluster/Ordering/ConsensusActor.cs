@@ -22,8 +22,8 @@ public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, Immutabl
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ConsensusActor : UntypedActor
 {
-    private static readonly long Started = TimeProvider.System.GetTimestamp();
-
+    private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
+    private readonly long _started;
     private readonly ReplicaDriver _driver;
     private readonly GroupCommit? _group;
     private readonly EffectShares? _shares;
@@ -36,14 +36,15 @@ public sealed partial class ConsensusActor : UntypedActor
     private ConsensusActor(ConsensusSetup setup)
     {
         _setup = setup;
-        _operated = new OperatedReplica(setup, TimeProvider.System);
+        _started = _runtime.Time.GetTimestamp();
+        _operated = new OperatedReplica(setup, _runtime.Time);
         _driver = new ReplicaDriver(setup.Replica, setup.Driver, Now) { Intercept = _operated.Intercept };
-        _interpreter = new EffectInterpreter(setup, _driver, Context.GetLogger());
+        _interpreter = new EffectInterpreter(setup, _driver, Context.GetLogger(), _runtime);
         _group = setup.Writer is null ? null : new GroupCommit();
         _shares = _group is null ? null : new EffectShares(_group);
     }
 
-    private static ClockReading Now => new(TimeProvider.System.GetElapsedTime(Started), TimeProvider.System.GetUtcNow());
+    private ClockReading Now => new(_runtime.Time.GetElapsedTime(_started), _runtime.Time.GetUtcNow());
 
     internal static Props Props(ConsensusSetup setup) => ActorProps.Of(() => new ConsensusActor(setup));
 
@@ -196,7 +197,7 @@ public sealed partial class ConsensusActor : UntypedActor
         foreach (var effect in _driver.Handle(happened, Now))
         {
             if (effect is Effect.Persist { Block: { } voted })
-                _setup.Stored?.ReadAhead(voted);
+                _setup.Backend.ReadAhead(voted);
             if (_group is null || _group.MayDo(effect))
                 _interpreter.Run(effect);
             else
@@ -284,7 +285,7 @@ public sealed partial class ConsensusActor : UntypedActor
             Verifier = _setup.Epochs!.Verifier,
             Filter = _setup.Misbehave?.Invoke(next.Replica)
         };
-        _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger()) { Peers = _interpreter.Peers };
+        _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger(), _runtime) { Peers = _interpreter.Peers };
         _operated.Enter(_setup);
         foreach (var input in firstInputs)
             Step(input);

@@ -22,8 +22,8 @@ internal sealed record ConsensusSetup
 
     public required IReplicaStore Store { get; init; }
 
-    /// <summary>Prefetches the state keys that a block needs during its vote. Null unless the state is kept in entries.</summary>
-    public required StoredState? Stored { get; init; }
+    /// <summary>Prefetches the state keys that a block needs during its vote.</summary>
+    public required IStateBackend Backend { get; init; }
 
     /// <summary>Whether all commands are known to be quick. Only then may they run on a thread that reads a peer's messages.</summary>
     public required bool ExecutesQuickly { get; init; }

@@ -19,6 +19,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private const int MaxBatchBytesPerPeer = 64 * 1024;
 
     private readonly IActorRef _self = Context.Self;
+    private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
     private Setup _setup = setup;
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
@@ -48,7 +49,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         internal IActorRef Checksums { get; init; } = ActorRefs.Nobody;
 
         /// <summary>Measures the work that each peer causes.</summary>
-        internal TimeProvider Time { get; init; } = TimeProvider.System;
+        internal TimeProvider Time { get; init; } = HostRuntime.Default.Time;
     }
 
     /// <summary>Props of the actor.</summary>
@@ -149,7 +150,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void Check()
     {
-        if (_waiting.Count < ParallelFrom || Environment.ProcessorCount == 1)
+        if (_waiting.Count < ParallelFrom || _runtime.Cores == 1)
         {
             foreach (var frame in _waiting)
                 Deliver(Charged(frame));
@@ -157,7 +158,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         else
         {
             var outcomes = new Outcome[_waiting.Count];
-            Parallel.For(0, outcomes.Length, i => outcomes[i] = Charged(_waiting[i]));
+            _runtime.ForEach(outcomes.Length, i => outcomes[i] = Charged(_waiting[i]));
             foreach (var outcome in outcomes)
                 Deliver(outcome);
         }
@@ -230,7 +231,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private Outcome Checked(ProposalVerification proposal, IOwnedTraffic cause)
     {
-        proposal.VerifySlice();
+        proposal.VerifySlice(_runtime);
         if (!proposal.IsComplete)
             return Interrupt(cause, () => Checked(proposal, cause));
         var (happened, refusal) = MessageVerifier.Opened(proposal);
@@ -239,7 +240,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private Outcome Checked(BatchVerification forwarded, ReplicaId from, IOwnedTraffic cause)
     {
-        forwarded.VerifySlice();
+        forwarded.VerifySlice(_runtime);
         if (!forwarded.IsComplete)
             return Interrupt(cause, () => Checked(forwarded, from, cause));
         foreach (var refusal in forwarded.Refusals)

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>Runs the protocol's effects on the thread of the <see cref="ConsensusActor"/>.</summary>
-internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driver, ILoggingAdapter log)
+internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driver, ILoggingAdapter log, HostRuntime runtime)
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
@@ -124,6 +124,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
                 OnViewEntered(entered);
                 break;
             case Effect.RecordWasOld old:
+                runtime.Reached(RarePath.OldRecordDetected);
                 LogOldRecord(old.Floor);
                 break;
             case Effect.TrustRecord trust:
@@ -179,6 +180,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     {
         if (Peers.Find(dissemination.To) is not { } peer)
             return;
+        if (dissemination.Message is PartsRequest)
+            runtime.Reached(RarePath.LaneRepaired);
         if (!ReferenceEquals(_lastDissemination?.Message, dissemination.Message))
             _lastDissemination = (dissemination.Message, WireEncoder.Encode(setup.Replica.Self, dissemination.Message));
         peer.Target.Tell(_lastDissemination!.Value.Frames(peer.Own), ActorRefs.NoSender);

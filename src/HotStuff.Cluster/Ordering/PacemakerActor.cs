@@ -23,7 +23,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
 
     /// <summary>Uses the system clock.</summary>
     public PacemakerActor()
-        : this(TimeProvider.System)
+        : this(HostRuntime.Default.Time)
     {
     }
 
@@ -40,7 +40,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Props of the actor.</summary>
-    public static Props Props() => Props(TimeProvider.System);
+    public static Props Props() => Props(HostRuntime.Default.Time);
 
     /// <summary>Props of the actor with a given clock.</summary>
     public static Props Props(TimeProvider time) => Akka.Actor.Props.Create(() => new PacemakerActor(time));

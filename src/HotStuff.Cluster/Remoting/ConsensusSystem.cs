@@ -54,13 +54,14 @@ public static class ConsensusSystem
         IReadOnlyList<PeerAddress> peers,
         ProtocolLimits limits,
         IReadOnlyList<string>? loggers = null) =>
-        Start(settings, self, peers, limits, () => WireLimits.MaxFrameBytes(limits), null, loggers);
+        Start(NodeEnvironment.Real, settings, self, peers, limits, () => WireLimits.MaxFrameBytes(limits), null, loggers);
 
     /// <summary>
     /// Starts the system for a chain with changing limits. <paramref name="largest"/> bounds all epochs, and
     /// <paramref name="maxFrameBytes"/> the current one. A null <paramref name="secure"/> disables TLS.
     /// </summary>
     internal static ActorSystem Start(
+        NodeEnvironment environment,
         NodeSettings settings,
         PeerAddress self,
         IReadOnlyList<PeerAddress> peers,
@@ -70,13 +71,13 @@ public static class ConsensusSystem
         IReadOnlyList<string>? loggers)
     {
         var gate = new PeerGateSetup(peers) { MaxFrameBytes = maxFrameBytes };
-        var setup = ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(Config(settings, self, largest, loggers)), QuietRemoting.Setup, gate);
+        var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate);
+        var config = Config(settings, self, largest, loggers);
         if (secure is not null)
             setup = setup.And(secure(gate.ReplicaAt));
         try
         {
-            var system = ActorSystem.Create(Name, ActorLog.AddTo(setup, settings));
+            var system = environment.StartSystem(config, ActorLog.AddTo(setup, settings));
             system.ActorOf(LinkLog.Props(peers.Select(peer => AddressOf(system, peer))), LinkLogActor);
             return system;
         }
@@ -122,13 +123,13 @@ public static class ConsensusSystem
     /// </summary>
     public static IActorRef Resolve(ActorSystem system, PeerAddress peer)
     {
-        var provider = ((ExtendedActorSystem)system).Provider;
-        var remote = (IInternalActorRef)provider.ResolveActorRef($"{AddressOf(system, peer)}/user/{EntryActor}");
+        var environment = NodeEnvironment.Of(system);
+        var remote = environment.Resolve(system, new RootActorPath(AddressOf(system, peer)) / "user" / EntryActor);
         var config = system.Settings.Config;
         return new PeerRef(
             remote,
             OutboundConnections.Of(system),
-            TimeProvider.System,
+            environment.Runtime.Time,
             config.GetTimeSpan("akka.remote.handshake-timeout"),
             config.GetByteSize("hotstuff.max-queued-bytes") ?? long.MaxValue);
     }
@@ -185,5 +186,5 @@ public static class ConsensusSystem
         (settings.Consensus.Host ?? self.Host, settings.Consensus.Port == 0 ? self.Port : settings.Consensus.Port);
 
     private static Address AddressOf(ActorSystem system, PeerAddress peer) =>
-        ((ExtendedActorSystem)system).Provider.DefaultAddress.WithHost(HostNames.InAddress(peer.Host)).WithPort(peer.Port);
+        NodeEnvironment.Of(system).AddressOf(system).WithHost(HostNames.InAddress(peer.Host)).WithPort(peer.Port);
 }

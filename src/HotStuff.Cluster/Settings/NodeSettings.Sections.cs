@@ -155,6 +155,9 @@ public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 
 {
     /// <summary>Lets a test crash the process at a write of the state.</summary>
     internal Action<StateStore.StatePoint>? Passes { get; init; }
+
+    /// <summary>The number of commands that triggers a write batch. Short simulations lower it.</summary>
+    internal long BatchCommands { get; init; } = StateStore.StoredState.DefaultBatchCommands;
 }
 
 /// <summary>The file that the log goes to.</summary>

@@ -25,7 +25,7 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     private BlockServerActor(SyncSetup setup)
     {
         _setup = setup;
-        _server = new SyncServer(new SyncStore(setup.Store, setup.Checkpoints, setup.Chain), setup.LimitsIn, MaxBytesIn, setup.Served);
+        _server = new SyncServer(new SyncStore(setup.Store, setup.Backend, setup.Chain), setup.LimitsIn, MaxBytesIn, setup.Served);
         _queues = new RequestQueues<Serve>(Answer);
     }
 

@@ -16,6 +16,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
     private readonly IActorRef _server;
     private readonly CatchUp _catchUp;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private IActorRef _consensus = ActorRefs.Nobody;
     private IActorRef _executor = ActorRefs.Nobody;
@@ -30,7 +31,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
         _catchUp = new CatchUp(new CatchUpSetup
         {
             Self = setup.Self,
-            Store = new SyncStore(setup.Store, setup.Checkpoints, setup.Chain),
+            Store = new SyncStore(setup.Store, setup.Backend, setup.Chain),
             VerifierOf = setup.VerifierOf,
             LimitsIn = setup.LimitsIn,
             MaxResponseBytes = setup.Settings.MaxResponseBytes,
@@ -117,9 +118,11 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                 Timers.StartSingleTimer(nameof(SyncEffect.WakeAt), wake, wake.Time - _now);
                 break;
             case SyncEffect.DeliverBlocks fetched:
+                _runtime.Reached(RarePath.BlocksFetched);
                 _consensus.Tell(new ReplicaEvent.BlocksFetched(fetched.Blocks));
                 break;
             case SyncEffect.DeliverSnapshot fetched:
+                _runtime.Reached(fetched.IsForState ? RarePath.MissingStateFetched : RarePath.SnapshotFetched);
                 _setup.Counters.FetchedSnapshot();
                 (fetched.IsForState ? _executor : _consensus).Tell(new ReplicaEvent.CheckpointFetched(fetched.Root));
                 break;

@@ -23,8 +23,7 @@ internal sealed record SyncSetup
 
     public required IReplicaStore Store { get; init; }
 
-    /// <summary>Null unless the state machine keeps its state in entries.</summary>
-    public required Checkpoints? Checkpoints { get; init; }
+    public required IStateBackend Backend { get; init; }
 
     /// <summary>Records the checkpoints that peers are fetching.</summary>
     public required ServedCheckpoints? Served { get; init; }

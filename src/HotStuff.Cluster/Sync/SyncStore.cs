@@ -5,8 +5,8 @@ using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A node's stores, for fetching and serving. The incremental snapshots are null unless the state is kept in entries.</summary>
-internal sealed class SyncStore(IReplicaStore store, Checkpoints? checkpoints, ChainId chain) : IFetchStore, IServedStore
+/// <summary>A node's stores, for fetching and serving.</summary>
+internal sealed class SyncStore(IReplicaStore store, IStateBackend backend, ChainId chain) : IFetchStore, IServedStore
 {
     public Height CommittedHeight => store.CommittedHeight;
 
@@ -22,18 +22,17 @@ internal sealed class SyncStore(IReplicaStore store, Checkpoints? checkpoints, C
 
     public StoredSnapshot? FindSnapshot(Digest snapshot) => store.Snapshots.All.FirstOrDefault(one => one.Manifest.Digest == snapshot);
 
-    public long StateBytes(SnapshotManifest manifest) =>
-        checkpoints?.Has(manifest) == true ? checkpoints.Read(manifest, entries => entries.Bytes) : manifest.Size;
+    public long StateBytes(SnapshotManifest manifest) => backend.FormatOf(manifest).StateBytes(manifest);
 
     public ReadOnlyMemory<byte> ReadChunk(SnapshotManifest manifest, int chunk) => store.Snapshots.ReadChunk(manifest.Digest, chunk);
 
     public ReadOnlyMemory<byte> ReadPages(SnapshotManifest manifest, ReadOnlyMemory<byte> runs) =>
-        checkpoints?.Read(manifest, entries => PageRequest.Answer(entries, runs.Span, manifest.ChunkBytes)) ?? default;
+        backend.FormatOf(manifest).ReadPages(manifest, runs);
 
     public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
         store.Snapshots.Fetch(manifest, certificate);
 
-    public PageFetch? BeginPages(SnapshotManifest manifest) => checkpoints?.IsPaged(manifest) == true ? checkpoints.Fetch(manifest) : null;
+    public PageFetch? BeginPages(SnapshotManifest manifest) => backend.FormatOf(manifest).BeginFetch(manifest);
 
     public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits) =>
         store.Snapshots.LastBlockOf(manifest.Digest, limits, chain);

@@ -14,7 +14,7 @@ public sealed class ClientKey : IDisposable
 
     private readonly Key _key;
 
-    private ClientKey(Key key)
+    internal ClientKey(Key key)
     {
         _key = key;
         PublicKey = key.Export(KeyBlobFormat.RawPublicKey);

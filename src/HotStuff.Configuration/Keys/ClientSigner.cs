@@ -28,6 +28,14 @@ public sealed class ClientSigner : IClientSigner, IDisposable
     /// <param name="birth">A height that the chain has reached. The higher it is, the longer replicas remember the session.</param>
     public static ClientSigner Create(ChainId chain, Height birth) => new(chain, birth, Key.Create(SignatureAlgorithm.Ed25519));
 
+    /// <summary>Creates a session from a secret of 32 random bytes, and erases them.</summary>
+    internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret)
+    {
+        var key = Key.Import(SignatureAlgorithm.Ed25519, secret, KeyBlobFormat.RawPrivateKey);
+        System.Security.Cryptography.CryptographicOperations.ZeroMemory(secret);
+        return new ClientSigner(chain, birth, key);
+    }
+
     /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => new(SignatureAlgorithm.Ed25519.Sign(_key, statement));
 

@@ -32,10 +32,10 @@ internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<
     public ImmutableArray<CommandSegment> Authentic => [.. batches.Take(_next).Where((_, index) => _refusals[index] is null)];
 
     /// <summary>Verifies the next batches. Those that are unsigned or were verified earlier do not count towards the slice.</summary>
-    public void VerifySlice()
+    public void VerifySlice(HostRuntime runtime)
     {
         var slice = new List<int>();
-        for (; !IsComplete && slice.Count < SignaturesPerCore * Environment.ProcessorCount; _next++)
+        for (; !IsComplete && slice.Count < SignaturesPerCore * runtime.Cores; _next++)
         {
             var batch = batches[_next];
             if (!batch.IsSigned && !EpochChange.IsChange(batch))
@@ -47,7 +47,7 @@ internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<
         if (slice.Count < ParallelFrom)
             slice.ForEach(Verify);
         else
-            Parallel.ForEach(slice, Verify);
+            runtime.ForEach(slice.Count, i => Verify(slice[i]));
     }
 
     private void Verify(int index)

@@ -14,13 +14,13 @@ internal sealed class ProposalVerification(MessageVerifier verifier, Proposal pr
 
     public bool IsComplete => _batches.IsComplete || _batches.HasRejected;
 
-    public void VerifySlice() => _batches.VerifySlice();
+    public void VerifySlice(HostRuntime runtime) => _batches.VerifySlice(runtime);
 
     /// <summary>Verifies all remaining signatures.</summary>
     public Verification<Proposal> Finish()
     {
         while (!IsComplete)
-            VerifySlice();
+            VerifySlice(HostRuntime.Default);
         return new Verification<Proposal>(proposal, _batches.HasRejected ? Refusal.UnsignedCommands : refusal);
     }
 }

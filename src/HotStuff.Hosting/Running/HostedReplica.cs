@@ -24,6 +24,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
     {
         var log = setup.Loggers.CreateLogger(LogCategory);
         var node = await ReplicaNode.StartCheckedAsync(
+            NodeEnvironment.Real,
             address => NodeServices.CheckPorts(setup, address),
             setup.Settings with { Log = AkkaLog.To(setup.Loggers) },
             setup.Identity.Genesis,

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Client;
-using HotStuff.Transport;
 using HotStuff.Typed;
 using HotStuff.Web;
 using Microsoft.AspNetCore.Connections.Features;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.NodeSimulation;
 using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
@@ -10,8 +11,8 @@ internal sealed class SimulateCommand : HostCommand
 {
     private const string AnyLeaders = "any";
 
-    private readonly Option<string> _protocol =
-        NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _protocol = NewOption.Choice(
+        "--protocol", "The protocol variant; with --nodes, each seed chooses by default", "chained", [.. ProtocolRules.Names]);
 
     private readonly Option<string> _leaders = NewOption.Choice(
         "--leaders", "The leader election policy (any lets the seed choose)", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
@@ -20,6 +21,9 @@ internal sealed class SimulateCommand : HostCommand
     private readonly Option<(long First, long Last)> _seeds = SeedsOption();
     private readonly Option<string[]> _faults = FaultsOption();
     private readonly Option<int?> _seed = NewOption.OptionalInteger("--seed", "Runs one seed only", 0, int.MaxValue);
+
+    private readonly Option<bool> _nodes = NewOption.Flag(
+        "--nodes", "Runs whole nodes, the client library and a typed service, instead of the protocol alone; much slower");
 
     private readonly Option<bool> _lanes = NewOption.Flag(
         "--lanes", "Disseminates every batch, regardless of the threshold that the seed chooses");
@@ -53,7 +57,7 @@ internal sealed class SimulateCommand : HostCommand
             "Simulates clusters in virtual time with seeded faults, checks every invariant at every step, and replays violations.")
     {
         _rules = rules;
-        Add(_protocol, _leaders, _replicas, _seeds, _faults, _lanes, _seed, _trace, _twins, _scenario, _mermaid, _page, _json);
+        Add(_protocol, _leaders, _replicas, _seeds, _faults, _nodes, _lanes, _seed, _trace, _twins, _scenario, _mermaid, _page, _json);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -61,6 +65,8 @@ internal sealed class SimulateCommand : HostCommand
         "hotstuff simulate --seeds 1..10000",
         "hotstuff simulate --protocol hotstuff2 --replicas 7 --faults loss,crash,disk --json simulate.json",
         "hotstuff simulate --protocol basic --seed 42 --trace",
+        "hotstuff simulate --nodes --seeds 1..200",
+        "hotstuff simulate --nodes --faults crash,liars --seed 42 --trace",
         "hotstuff simulate --protocol hotstuff2 --twins",
         "hotstuff simulate --protocol hotstuff2 --twins --seed 81720 --trace",
         "hotstuff simulate --protocol basic --scenario view-change --trace --mermaid view-change.mmd",
@@ -76,6 +82,14 @@ internal sealed class SimulateCommand : HostCommand
             CheckSeeds(arguments);
         CommonOptions.RequireWritable(arguments, _json, _mermaid, _page);
 
+        var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);
+        if (arguments.GetValue(_nodes))
+        {
+            await new NodeSimulationRun(NodeSpecOf(arguments), first, last, arguments.GetValue(_json), cancellationToken)
+                .RunAsync(arguments.GetValue(_trace));
+            return ExitCode.Ok;
+        }
+
         var spec = new WorldSpec
         {
             Protocol = arguments.GetRequiredValue(_protocol),
@@ -85,7 +99,6 @@ internal sealed class SimulateCommand : HostCommand
             Lanes = arguments.GetValue(_lanes),
             Rules = _rules,
         };
-        var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);
         var run = new SimulationRun(spec, first, last, DisplayOf(arguments), arguments.GetValue(_json), cancellationToken);
         if (scenario is not null)
             await run.ScenarioAsync(scenario);
@@ -96,6 +109,13 @@ internal sealed class SimulateCommand : HostCommand
         return ExitCode.Ok;
     }
 
+    private NodeSpec NodeSpecOf(ParseResult arguments) => new()
+    {
+        Protocol = arguments.IsGiven(_protocol) ? arguments.GetRequiredValue(_protocol) : null,
+        Replicas = arguments.GetValue(_replicas),
+        Faults = arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : NodeFaults.Names,
+    };
+
     private RunDisplay DisplayOf(ParseResult arguments) =>
         new(arguments.GetValue(_trace), arguments.GetValue(_mermaid), arguments.GetValue(_page));
 
@@ -103,13 +123,20 @@ internal sealed class SimulateCommand : HostCommand
     {
         if (!Scenarios.Names.Contains(scenario, StringComparer.Ordinal))
             throw ProblemException.Usage($"--scenario is '{scenario}'; allowed: {string.Join(", ", Scenarios.Names)}");
-        var unfit = ((Option[])[_leaders, _replicas, _seeds, _faults, _lanes, _seed, _twins, _json]).FirstOrDefault(arguments.IsGiven);
+        var unfit = ((Option[])[_leaders, _replicas, _seeds, _faults, _nodes, _lanes, _seed, _twins, _json])
+            .FirstOrDefault(arguments.IsGiven);
         if (unfit is not null)
             throw ProblemException.Usage($"{unfit.Name} applies only to seeded runs; it cannot be combined with --scenario");
     }
 
     private void CheckSeeds(ParseResult arguments)
     {
+        if (arguments.GetValue(_nodes)
+            && ((Option[])[_leaders, _lanes, _twins, _mermaid, _page]).FirstOrDefault(arguments.IsGiven) is { } other)
+        {
+            throw ProblemException.Usage($"{other.Name} applies only to the protocol alone; it cannot be combined with --nodes");
+        }
+
         if (arguments.GetValue(_twins))
         {
             var unfit = ((Option[])[_leaders, _faults, _lanes]).FirstOrDefault(arguments.IsGiven);
@@ -144,10 +171,12 @@ internal sealed class SimulateCommand : HostCommand
 
     private static Option<string[]> FaultsOption() => new("--faults")
     {
-        Description = $"The faults to inject, separated by commas: {string.Join(", ", FaultKinds.Names)}; or all, or none",
+        Description = $"The faults to inject, separated by commas: {string.Join(", ", FaultKinds.Names)}; or all, or none. "
+            + $"With --nodes: {string.Join(", ", NodeFaults.Names)}",
         HelpName = "LIST",
         DefaultValueFactory = _ => [.. FaultKinds.Names],
-        CustomParser = result => NewOption.ParseSeveral(result, "--faults", [.. FaultKinds.Names], "all, none"),
+        CustomParser = result => NewOption.ParseSeveral(
+            result, "--faults", [.. result.GetValue<bool>("--nodes") ? NodeFaults.Names : FaultKinds.Names], "all, none"),
     };
 
     private static bool TryParse(string text, out long value) =>

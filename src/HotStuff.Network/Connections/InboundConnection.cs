@@ -22,8 +22,9 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         [.. Manifests.WithAnnounced.Select(manifest => (manifest, Encoding.UTF8.GetBytes(manifest)))];
 
     private readonly Fragments _fragments = new();
+    private readonly long _since = gate.Time.GetTimestamp();
     private byte[]? _originPath;
-    private long _heard = TimeProvider.System.GetTimestamp();
+    private long _heard = gate.Time.GetTimestamp();
     private int _strikes;
     private int _unauthenticated;
     private ReplicaId _peer;
@@ -37,8 +38,6 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 
     public ReplicaId? Peer => _isAuthenticated ? _peer : null;
 
-    public long Since { get; } = TimeProvider.System.GetTimestamp();
-
     public void Notify(IHandleEvent ev)
     {
         switch (ev)
@@ -50,7 +49,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
                 gate.Log.Refuse(TransportRefusal.FrameLength, connection.RemoteAddress);
                 break;
             case InboundPayload payload:
-                Volatile.Write(ref _heard, TimeProvider.System.GetTimestamp());
+                Volatile.Write(ref _heard, gate.Time.GetTimestamp());
                 if (Handle(payload.Payload.Memory) is { } refusal)
                     Refuse(refusal);
                 break;
@@ -67,7 +66,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         if (_isOver)
             return;
         var hasHandshake = Volatile.Read(ref _originPath) is not null;
-        if (TimeProvider.System.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : Since) > (hasHandshake ? timeout : handshake))
+        if (gate.Time.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : _since) > (hasHandshake ? timeout : handshake))
             Refuse(TransportRefusal.Silent);
         else if (hasHandshake)
             connection.Write(AkkaFrameWriter.Heartbeat);

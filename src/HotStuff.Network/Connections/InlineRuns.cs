@@ -32,7 +32,7 @@ internal sealed class InlineRuns(int maxRuns)
         if (_ofReader is { _isRunning: true } reader)
             reader._waiting.Enqueue(run);
         else
-            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+            HostRuntime.Default.Queue(run);
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class InlineRuns(int maxRuns)
         if (_ofReader is { _takesLast: true } reader)
             reader._last.Enqueue(run);
         else
-            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+            HostRuntime.Default.Queue(run);
     }
 
     public static void RunOnCaller(IRunnable run)
@@ -76,7 +76,7 @@ internal sealed class InlineRuns(int maxRuns)
             _isRunning = false;
             // Queued actor runs must still execute, even after an unexpected exception.
             while (TryTake(out var run))
-                ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+                HostRuntime.Default.Queue(run);
         }
     }
 

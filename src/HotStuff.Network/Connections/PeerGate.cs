@@ -53,10 +53,11 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     /// <summary>Limit of unauthenticated connections per claimed replica.</summary>
     public const int MaxUnauthenticated = 8;
 
-    private readonly ConcurrentDictionary<InboundConnection, bool> _inbound = new();
+    private readonly ConcurrentDictionary<InboundConnection, long> _inbound = new();
     private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
     private ICancelable? _ticking;
     private IActorRef? _entry;
+    private long _accepted;
 
     public PeerGateSetup Setup { get; } = PeerGateSetup.Of(system) ?? new PeerGateSetup([]);
 
@@ -65,6 +66,10 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     public ByteString Handshake { get; private set; } = ByteString.Empty;
 
     public ReadOnlyMemory<byte> EntryPath { get; private set; }
+
+    /// <summary>The accepted connections, oldest first.</summary>
+    private IEnumerable<InboundConnection> Inbound =>
+        _inbound.Select(entry => (Link: entry.Key, Number: entry.Value)).OrderBy(entry => entry.Number).Select(entry => entry.Link);
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
@@ -96,7 +101,7 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         if (ev is not InboundAssociation inbound)
             return;
         var link = new InboundConnection(inbound.Association, this);
-        _inbound[link] = true;
+        _inbound[link] = Interlocked.Increment(ref _accepted);
         inbound.Association.ReadHandlerSource.SetResult(link);
     }
 
@@ -109,9 +114,9 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     /// <summary>Evicts the oldest excess unauthenticated connection, so impostors cannot lock a replica out.</summary>
     public void MakeRoom(Address origin)
     {
-        var unauthenticated = _inbound.Keys.Where(link => !link.IsAuthenticated && origin.Equals(link.Origin)).ToList();
+        var unauthenticated = Inbound.Where(link => !link.IsAuthenticated && origin.Equals(link.Origin)).ToList();
         if (unauthenticated.Count > MaxUnauthenticated)
-            unauthenticated.MinBy(link => link.Since)!.Refuse(TransportRefusal.Displaced);
+            unauthenticated[0].Refuse(TransportRefusal.Displaced);
     }
 
     public void Deliver(InboundFrame frame)
@@ -130,7 +135,7 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
 
     private void Tick(TimeSpan handshake, TimeSpan timeout)
     {
-        foreach (var link in _inbound.Keys)
+        foreach (var link in Inbound)
             link.Tick(handshake, timeout);
     }
 }

@@ -112,7 +112,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
 
     private async Task ThrottleAsync(TimeSpan duration)
     {
-        await Task.Delay(duration, time).ConfigureAwait(false);
+        await Task.Delay(duration, time);
         lock (Gate)
             _isThrottled = false;
         Wake();

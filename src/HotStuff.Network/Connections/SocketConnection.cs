@@ -18,7 +18,7 @@ internal sealed class SocketConnection : ConnectionHandle
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
 
     private readonly Stream _stream;
-    private readonly SocketTransport _transport;
+    private readonly PeerConnections _owner;
     private readonly FrameReader _reader;
     private readonly PeerSendQueue _sender;
     private readonly Task _sending;
@@ -27,19 +27,19 @@ internal sealed class SocketConnection : ConnectionHandle
     private volatile bool _isTrusted;
     private bool _keepsLittleUnsent;
 
-    public SocketConnection(SecuredConnection secured, Address local, Address remote, SocketTransport transport)
+    public SocketConnection(SecuredConnection secured, Address local, Address remote, PeerConnections owner)
         : base(local, remote)
     {
         _stream = secured.Stream!;
         Peer = secured.Peer;
         IsStranger = secured.IsStranger;
-        _transport = transport;
-        _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.CurrentMaxBytes);
-        _sender = new PeerSendQueue(transport.MaxQueuedBytes, PieceBytes, transport.Counters, transport.CatchUp, TimeProvider.System)
+        _owner = owner;
+        _reader = new FrameReader(PrefixUpTo(owner.MaxFrameBytes), owner.CurrentMaxBytes);
+        _sender = new PeerSendQueue(owner.MaxQueuedBytes, PieceBytes, owner.Counters, owner.CatchUp, owner.Runtime.Time)
         {
             AcceptsOneOversized = true,
         };
-        _sending = SendAsync(transport.Slowed(_stream, remote));
+        _sending = SendAsync(owner.Slowed(_stream, remote));
         // Reading must not start on the registering actor's thread.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
@@ -94,14 +94,14 @@ internal sealed class SocketConnection : ConnectionHandle
             while (!_reader.IsBroken && await _stream.ReadAsync(_reader.Free) is > 0 and var received)
             {
                 _reader.Advance(received);
-                _transport.Counters.CountReceived(received);
+                _owner.Counters.CountReceived(received);
                 InlineRuns.Read(deliver);
                 if (_reader.HasDropped())
-                    _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+                    _owner.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
             }
 
             if (_reader.IsBroken)
-                _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+                _owner.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException or OperationCanceledException)
         {
@@ -130,9 +130,9 @@ internal sealed class SocketConnection : ConnectionHandle
     {
         var sent = _sender.TrySend(frame);
         if (sent == Sent.Taken)
-            _transport.Counters.CountSent(frame.Size);
+            _owner.Counters.CountSent(frame.Size);
         else if (sent == Sent.QueueFull)
-            _transport.Counters.CountUnsent();
+            _owner.Counters.CountUnsent();
         return sent != Sent.Ended;
     }
 
@@ -149,9 +149,9 @@ internal sealed class SocketConnection : ConnectionHandle
         _sender.Complete();
         // The wait times out if the peer is not reading.
         if (WaitingBytes > 0)
-            await _sending.WaitAsync(Linger).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAny(_sending, Task.Delay(Linger, _owner.Runtime.Time));
         await _stream.DisposeAsync();
-        _transport.Forget(this);
+        _owner.Forget(this);
         _closed.SetResult();
     }
 }

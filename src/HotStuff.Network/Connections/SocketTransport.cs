@@ -18,11 +18,10 @@ namespace HotStuff.Cluster;
 public sealed class SocketTransport : Akka.Remote.Transport.Transport
 #pragma warning restore CA1001
 {
-    private readonly int _maxConnections;
     private readonly TimeSpan _connectionTimeout;
     private readonly bool _hasReadingThreads;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConnectionLimit<SocketConnection> _connections;
+    private readonly PeerConnections _connections;
     private readonly ReplicaSecurity? _security;
     private readonly ConnectionLimit<Socket> _securing;
     private readonly CancellationTokenSource _stopping = new();
@@ -41,35 +40,23 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         System = system;
         Config = config;
         SchemeIdentifier = "tcp";
-        _maxConnections = config.GetInt("max-connections");
         _connectionTimeout = config.GetTimeSpan("connection-timeout");
         _hasReadingThreads = config.GetBoolean("reading-threads");
         _delay = config.GetTimeSpan("delay", TimeSpan.Zero);
         _placeDelays = config.HasPath("place-delays") ? [.. config.GetIntList("place-delays")] : [];
         if (config.GetLong("bandwidth") is var bandwidth && (bandwidth > 0 || _delay > TimeSpan.Zero || _placeDelays.Length > 0))
-            (_uplink = new SlowUplink(bandwidth, TimeProvider.System)).Start();
-        MaxQueuedBytes = (int)config.GetByteSize("max-queued-bytes")!.Value;
-        MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
-        CurrentMaxBytes = PeerGateSetup.Of(system)?.MaxFrameBytes;
+            (_uplink = new SlowUplink(bandwidth, Time)).Start();
+        _connections = new PeerConnections(system, config) { Slowed = Slowed };
+        MaximumPayloadBytes = _connections.MaxFrameBytes;
         _security = system.Settings.Setup.Get<ReplicaSecurity>().GetOrElse(null!);
-        Counters = TransportCounters.Of(system);
-        Log = new RefusalLog(system, TimeProvider.System);
-        _connections = new(_maxConnections, connection => !connection.IsTrusted, Evict) { IsClosing = connection => connection.IsClosing };
-        _securing = new(_maxConnections, _ => true, socket => socket.Dispose());
+        _securing = new(_connections.MaxConnections, _ => true, socket => socket.Dispose());
     }
 
-    /// <summary>Current frame limit; null means the configured one.</summary>
-    internal Func<int>? CurrentMaxBytes { get; }
-
-    internal int MaxQueuedBytes { get; }
-
-    internal TransportCounters Counters { get; }
-
-    internal CatchUpClock CatchUp { get; } = new(TimeProvider.System);
-
-    internal RefusalLog Log { get; }
-
     internal int Connections => _connections.Count;
+
+    private static TimeProvider Time => HostRuntime.Default.Time;
+
+    private RefusalLog Log => _connections.Log;
 
     /// <inheritdoc/>
     public override bool IsResponsibleFor(Address remote) => true;
@@ -93,8 +80,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-            timeout.CancelAfter(_connectionTimeout);
+            using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
             await socket.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
             // Linux can connect an unused ephemeral port to itself, which blocks later listeners.
             if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
@@ -108,10 +94,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
             if (secured.Stream is null)
                 throw new IOException($"it {secured.Problem}");
 
-            var connection = Open(secured, remoteAddress, socket);
-            connection.Trust();
-            _ = connection.RunAsync();
-            return connection;
+            return _connections.AddOutbound(secured, _local, remoteAddress, socket);
         }
         catch (Exception exception) when (exception
             is SocketException or IOException or OperationCanceledException or ObjectDisposedException)
@@ -125,30 +108,28 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<bool> Shutdown()
     {
-        await _stopping.CancelAsync();
+        await HostRuntime.Default.CancelAsync(_stopping);
         _listening?.Dispose();
         _listener.TrySetCanceled();
         await _accepting;
-        await Task.WhenAll(_connections.All.Select(connection => connection.CloseAsync()));
+        await _connections.CloseAsync();
         _uplink?.Stop();
         return true;
     }
 
     /// <summary>The stream to write to: through the slow uplink, if there is one.</summary>
-    internal Stream Slowed(Stream stream, Address remote)
+    private Stream Slowed(Stream stream, Address remote)
     {
         var place = _placeDelays.Length > 0 ? PeerGateSetup.Of(System)?.ReplicaAt(remote)?.Index % _placeDelays.Length : null;
         return _uplink?.Connect(stream, _delay + TimeSpan.FromMilliseconds(place is { } index ? _placeDelays[index] : 0)) ?? stream;
     }
-
-    internal void Forget(SocketConnection connection) => _connections.Remove(connection);
 
     private async Task AcceptAsync(Socket listening)
     {
         try
         {
             var listener = await _listener.Task;
-            await TcpPort.AcceptAsync(listening, (socket, from) => Accept(listener, socket, from), TimeProvider.System, _stopping.Token);
+            await TcpPort.AcceptAsync(listening, (socket, from) => Accept(listener, socket, from), Time, _stopping.Token);
         }
         catch (OperationCanceledException)
         {
@@ -171,8 +152,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         try
         {
             var secured = _security is null ? new SecuredConnection(stream) : await SecureAsync(_security, socket, stream, remote);
-            if (secured.Stream is not null && TryAdmit(listener, secured, remote) is { } connection)
-                await connection.RunAsync();
+            if (secured.Stream is not null)
+                await _connections.ServeInboundAsync(listener, secured, _local, remote);
         }
         catch (Exception exception)
         {
@@ -191,44 +172,11 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         _securing.TryMakeRoom();
         _securing.Add(socket);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        timeout.CancelAfter(_connectionTimeout);
+        using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
         var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
         _securing.Remove(socket);
         if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
             Log.Refuse(secured.Refusal, remote, problem);
         return secured;
-    }
-
-    private SocketConnection? TryAdmit(IAssociationEventListener listener, SecuredConnection secured, Address remote)
-    {
-        // Closing connections linger and do not count against the limit. So also limit all connections, including those, to twice as many.
-        var isCrowded = _connections.Count >= 2 * _maxConnections && _connections.Open.Count() < _maxConnections;
-        if (isCrowded || !_connections.TryMakeRoom())
-        {
-            Log.Refuse(TransportRefusal.TooManyConnections, remote);
-            secured.Stream!.Dispose();
-            return null;
-        }
-
-        var connection = Open(secured, remote);
-        listener.Notify(new InboundAssociation(connection));
-        return connection;
-    }
-
-    private void Evict(SocketConnection connection)
-    {
-        Log.Refuse(TransportRefusal.TooManyConnections, connection.RemoteAddress);
-        _ = connection.CloseAsync();
-    }
-
-    private SocketConnection Open(SecuredConnection secured, Address remote, Socket? socket = null)
-    {
-        var connection = new SocketConnection(secured, _local, remote, this) { Socket = socket };
-        _connections.Add(connection);
-        // Shutdown may have missed this connection.
-        if (_stopping.IsCancellationRequested)
-            _ = connection.CloseAsync();
-        return connection;
     }
 }

@@ -12,12 +12,15 @@ internal abstract class TransportFilter : AkkaTransport, IAssociationEventListen
         Below = below;
         System = system;
         Config = below.Config;
-        Log = new RefusalLog(system, TimeProvider.System);
+        Time = RuntimeSetup.Of(system).Time;
+        Log = new RefusalLog(system, Time);
     }
 
     public override string SchemeIdentifier => Below.SchemeIdentifier;
 
     public override long MaximumPayloadBytes => Below.MaximumPayloadBytes;
+
+    public TimeProvider Time { get; }
 
     public RefusalLog Log { get; }
 

@@ -1,11 +1,9 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Akka.Actor;
 
 namespace HotStuff.Network;
 
 /// <summary>Handshake state and rate limits of one peer.</summary>
-internal sealed class Link(PeerAddress address, IActorRef target)
+internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime runtime)
 {
     private int _answers = PeersActor.AnswersPerInterval;
     private int _checks = PeersActor.AnswersPerInterval;
@@ -16,10 +14,10 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     public IActorRef Target { get; } = target;
 
-    public UInt128 OwnToken { get; } = RandomValue();
+    public UInt128 OwnToken { get; } = runtime.RandomNumber();
 
     /// <summary>Our instance number. A recreated link has a new number and token, so the peer repeats the handshake.</summary>
-    public UInt128 OwnInstance { get; } = RandomValue();
+    public UInt128 OwnInstance { get; } = runtime.RandomNumber();
 
     public UInt128? Nonce { get; set; }
 
@@ -36,6 +34,9 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     /// <summary>Another instance that has used the peer's key since the last proof.</summary>
     public UInt128? Rival { get; private set; }
+
+    /// <summary>The connection over which <see cref="Rival"/> was named.</summary>
+    public IFrameSource? RivalSource { get; private set; }
 
     private LinkFeatures Features
     {
@@ -58,6 +59,7 @@ internal sealed class Link(PeerAddress address, IActorRef target)
     public void Prove(LinkProof proof)
     {
         (IsAuthenticated, IsDisconnected, Expected, Instance, Nonce, Rival) = (true, false, proof.Token, proof.Instance, null, null);
+        RivalSource = null;
         Features = proof.Features;
     }
 
@@ -78,17 +80,11 @@ internal sealed class Link(PeerAddress address, IActorRef target)
         new(Address, Target, IsAuthenticated, Expected, OwnToken) { IsDisconnected = IsDisconnected, Features = Features };
 
     /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
-    public void Doubt(UInt128 rival)
+    public void Doubt(UInt128 rival, IFrameSource? source)
     {
         if (Rival is null)
             Nonce = null;
         Rival = rival;
-    }
-
-    public static UInt128 RandomValue()
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt128BigEndian(bytes);
+        RivalSource = source;
     }
 }

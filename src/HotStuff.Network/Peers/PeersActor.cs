@@ -33,6 +33,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     private readonly SortedDictionary<ReplicaId, Link> _links = [];
     private readonly HashSet<IActorRef> _subscribers = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
     private long _ticks;
     private int _reminders;
 
@@ -41,7 +42,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         foreach (var peer in setup.Peers)
-            _links.Add(peer.Replica, new Link(peer, setup.Resolve(peer)));
+            _links.Add(peer.Replica, new Link(peer, setup.Resolve(peer), _runtime));
     }
 
     /// <inheritdoc/>
@@ -106,7 +107,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             _links.Remove(gone);
         foreach (var peer in known.Peers.Where(peer => !_links.ContainsKey(peer.Replica)))
         {
-            _links.Add(peer.Replica, new Link(peer, _setup.Resolve(peer)));
+            _links.Add(peer.Replica, new Link(peer, _setup.Resolve(peer), _runtime));
             Challenge(_links[peer.Replica]);
         }
 
@@ -158,7 +159,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature) { Features = _setup.Features };
         link.Target.Tell(WireEncoder.Encode(proof), ActorRefs.NoSender);
         if (link.IsAuthenticated && link.Instance != hello.Instance)
-            link.Doubt(hello.Instance);
+            link.Doubt(hello.Instance, hello.Source);
         if (!link.IsAuthenticated || link.Rival is not null)
             Challenge(link);
     }
@@ -191,9 +192,11 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         proof.Source?.Prove(proof.From);
 
         var isNew = !link!.IsAuthenticated || link.Instance != proof.Instance;
+        // A connection belongs to one process, so a challenge that came over the same connection was an old one of that process.
+        var isSameProcess = proof.Source is not null && proof.Source == link.RivalSource;
         if (isNew)
             _log.Info("{0} at {1} has proved its identity", proof.From, HostNames.WithPort(link.Address.Host, link.Address.Port));
-        else if (link.Rival is { } rival && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival)))
+        else if (!isSameProcess && link.Rival is { } rival && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival)))
             _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", proof.From);
         link.Prove(proof);
         Publish();
@@ -211,7 +214,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     /// <summary>Sends at most one challenge per interval, reusing the nonce until a proof arrives.</summary>
     private void Challenge(Link link)
     {
-        var nonce = link.Nonce ??= Link.RandomValue();
+        var nonce = link.Nonce ??= _runtime.RandomNumber();
         if (!link.MayChallenge())
             return;
         var peer = link.Address.Replica;

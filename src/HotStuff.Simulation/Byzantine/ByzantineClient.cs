@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -37,7 +38,10 @@ internal sealed class ByzantineClient(long key)
     private IClientSigner SignerOf(ByzantineContext self) =>
         _signer ??= self.Signer is ModelSigner
             ? new ModelClientSigner(self.Committee.Chain, key)
-            : ClientSigner.Create(self.Committee.Chain, Height.Genesis);
+            : ClientSigner.Create(self.Committee.Chain, Height.Genesis, SecretOf(self.Signer));
+
+    // Derived from the replica's key, so that a seed replays it.
+    private byte[] SecretOf(IReplicaSigner signer) => SHA256.HashData(signer.SignShare(BitConverter.GetBytes(key)).Bytes.Span);
 
     private sealed class Impostor(IClientSigner own, ClientId client) : IClientSigner
     {

@@ -139,12 +139,12 @@ public sealed partial class ReplicatedState
         };
         for (var i = 0; i < results.Length; i++)
         {
-            var started = took is null ? 0 : TimeProvider.System.GetTimestamp();
+            var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
             // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
             results[i] = _clients.Execute(block.Segments[i], _machine, context, room / (results.Length - i));
             context = context with { Position = context.Position + block.Segments[i].Count };
             room -= _clients.LongBytes;
-            took?.Add(TimeProvider.System.GetElapsedTime(started));
+            took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);
         }
 
         return results;

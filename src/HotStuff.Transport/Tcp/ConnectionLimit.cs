@@ -20,14 +20,19 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
     /// <summary>Whether a connection is already closing for a reason other than eviction.</summary>
     public Func<T, bool> IsClosing { get; init; } = _ => false;
 
+    public HostRuntime Runtime { get; init; } = HostRuntime.Default;
+
     /// <summary>Number of connections, including closing ones.</summary>
     public int Count => _slots.Count;
 
-    public IEnumerable<T> All => _slots.Select(slot => slot.Key);
+    public IEnumerable<T> All => Slots.Select(slot => slot.Connection);
 
     public IEnumerable<T> Open => OpenSlots.Select(slot => slot.Connection);
 
-    private IEnumerable<Slot> OpenSlots => _slots.Select(slot => slot.Value).Where(slot => !slot.IsEvicted && !IsClosing(slot.Connection));
+    // Oldest first. The dictionary's own order differs from run to run.
+    private IEnumerable<Slot> Slots => _slots.Select(slot => slot.Value).OrderBy(slot => slot.Number);
+
+    private IEnumerable<Slot> OpenSlots => Slots.Where(slot => !slot.IsEvicted && !IsClosing(slot.Connection));
 
     public void Add(T connection) => _slots[connection] = new Slot(connection, Interlocked.Increment(ref _added));
 
@@ -41,11 +46,21 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
     public void Serve(T connection, Func<Task> serve)
     {
         Add(connection);
-        _ = Task.Run(serve).ContinueWith(_ => Remove(connection), TaskScheduler.Default);
+        _ = Runtime.Run(async () =>
+        {
+            try
+            {
+                await serve();
+            }
+            finally
+            {
+                Remove(connection);
+            }
+        });
     }
 
     /// <summary>Completes when all currently tracked connections have been removed.</summary>
-    public Task WhenRemoved() => Task.WhenAll(_slots.Select(slot => slot.Value.Removed.Task));
+    public Task WhenRemoved() => Task.WhenAll(Slots.Select(slot => Runtime.Relay(slot.Removed.Task)));
 
     /// <summary>Evicts a connection if the limit is reached; false if none may be evicted.</summary>
     /// <param name="choose">

@@ -11,6 +11,8 @@ internal sealed class Submitter(IHotStuffClient client)
     // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
     private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
 
+    private readonly TimeProvider _time = IHostedClient.RuntimeOf(client).Time;
+
     // The chain's time when it last rejected a deadline, in Unix milliseconds. It stays ahead of all clocks after they were set back.
     private long _chainTime;
 
@@ -24,9 +26,8 @@ internal sealed class Submitter(IHotStuffClient client)
     public async Task<(ReadOnlyMemory<byte> Answer, Receipt? Receipt)> SubmitAsync(
         byte[] request, string name, TimeSpan patience, bool withReceipt, CancellationToken cancellation)
     {
-        var start = TimeProvider.System.GetTimestamp();
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        bound.CancelAfter(patience + LastAnswer);
+        var start = _time.GetTimestamp();
+        using var bound = new Deadline(patience + LastAnswer, _time, cancellation);
         // Whether an attempt without a response may have run, or may still run.
         var isUnsettled = false;
         for (var pause = FirstPause; ;)
@@ -38,7 +39,7 @@ internal sealed class Submitter(IHotStuffClient client)
                 var (status, answer, receipt) = await AttemptAsync(request, withReceipt, bound.Token);
                 // The chain's time has passed the deadline of all attempts, and has not yet made the replicas forget one that ran.
                 isUnsettled &= answer.Span is not [(byte)AnswerKind.TooLate, ..];
-                var left = patience - TimeProvider.System.GetElapsedTime(start);
+                var left = patience - _time.GetElapsedTime(start);
                 if (LearnChainTime(answer.Span) is { } time && !isUnsettled && left > TimeSpan.Zero)
                 {
                     request = Envelope.WithDeadline(request, time + (long)left.TotalMilliseconds);
@@ -62,10 +63,10 @@ internal sealed class Submitter(IHotStuffClient client)
             }
 
             isUnsettled |= failure.MayHaveRun;
-            if (!isTransient || TimeProvider.System.GetElapsedTime(start) + pause >= patience)
+            if (!isTransient || _time.GetElapsedTime(start) + pause >= patience)
                 throw GiveUp(request, name, failure, isUnsettled);
 
-            await Task.Delay(pause, cancellation);
+            await Task.Delay(pause, _time, cancellation);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
         }
     }

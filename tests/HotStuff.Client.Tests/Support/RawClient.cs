@@ -63,7 +63,7 @@ internal sealed class RawClient : IDisposable
         {
             ProtocolVersion = Frame.SignedProtocolVersion,
             ChainId = WireValues.ToWire(chain),
-            Nonce = ConnectionStatements.NewNonce(),
+            Nonce = ConnectionStatements.NewNonce(HostRuntime.Default),
         });
         var (type, message) = (await ReceiveAsync())!.Value;
         Assert.Equal(FrameType.Signed, type);

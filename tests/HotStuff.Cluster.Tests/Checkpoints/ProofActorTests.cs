@@ -103,7 +103,8 @@ public sealed class ProofActorTests : ActorTests
     private static IEnumerable<int> Heights(KeyProofs proofs) => proofs.Proofs.Select(proof => (int)proof.Height);
 
     private IActorRef Start(IProvableState? state) => Sys.ActorOf(ProofActor.Props(new ProofActor.Setup(
-        state, Validators.Genesis.ChainId, Epoch.Genesis, Validators.Signers[0], _store.Snapshots, _ => Validators.Genesis.Limits)));
+        state, Validators.Genesis.ChainId, Epoch.Genesis, Validators.Signers[0], _store.Snapshots, _ => Validators.Genesis.Limits,
+        StateStore.HeapState.Unused)));
 
     private KeyProofs Ask(IActorRef actor, int checkpoints = 1)
     {

@@ -12,7 +12,7 @@ public sealed class ChecksumActorTests : ActorTests
         var own = new BlockChecksums();
         own.Add(new Height(1), default);
         var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(
-            new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Stored: null, ActorRefs.Nobody)));
+            new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, StateStore.HeapState.Unused, ActorRefs.Nobody)));
         actor.Tell(Changed([Proven(1, older) with { Features = LinkFeatures.Lanes }, Proven(2, newer) with { Features = LinkFeatures.Checksums }]));
 
         actor.Tell(new ChecksumActor.Exchange());

@@ -16,7 +16,7 @@ public sealed class ReadingCreditTests
     {
         var unread = MaxBytes;
         var credit = Create(() => unread);
-        var waiting = credit.WaitAsync(CancellationToken.None);
+        var waiting = credit.WaitAsync(HostRuntime.Default, CancellationToken.None);
         Assert.False(credit.MayRead);
         Assert.False(waiting.IsCompleted);
 

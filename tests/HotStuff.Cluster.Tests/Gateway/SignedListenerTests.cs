@@ -99,7 +99,7 @@ public sealed class SignedListenerTests
         var nonce = await client.GreetSignedAsync(chain);
         var open = what switch
         {
-            "another connection" => RawClient.Open(new ReplicaId(0), chain, signer, ConnectionStatements.NewNonce()),
+            "another connection" => RawClient.Open(new ReplicaId(0), chain, signer, ConnectionStatements.NewNonce(HostRuntime.Default)),
             "another replica" => RawClient.Open(new ReplicaId(1), chain, signer, nonce),
             _ => RawClient.Open(new ReplicaId(0), chain, other, nonce),
         };

@@ -18,7 +18,8 @@ public sealed class EpochFactoryTests
             new KnownEpochs(genesis, []),
             _ => TestValidators.Four.Signers[0],
             clients: null,
-            latestVersion: 1);
+            latestVersion: 1,
+            HostRuntime.Default);
         var replica = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart).Replica;
         var now = DateTimeOffset.UnixEpoch;
 

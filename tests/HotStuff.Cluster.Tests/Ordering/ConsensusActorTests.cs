@@ -134,7 +134,8 @@ public sealed class ConsensusActorTests : ActorTests
         var shares = signers.Select(signer => new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end))));
         var handover = new Handover(new MessageVerifier(genesis).Combine(end, [.. shares]).Certificate!.Value, change);
         var factory = new EpochFactory(
-            NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1);
+            NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1,
+            HostRuntime.Default);
         var (present, _) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
         var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, _ => { });
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store).Convert() with { Writer = disk, Epochs = epochs }));
@@ -312,7 +313,7 @@ public sealed class ConsensusActorTests : ActorTests
         var frames = new List<OutboundFrame>();
         var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame)));
         var setup = SetupOf(0, Store()).Convert();
-        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log) { Peers = Changed(peer).Peers };
+        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log, HostRuntime.Default) { Peers = Changed(peer).Peers };
         var proposal = TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[1]));
         var send = new Effect.Send(peer.Address.Replica, new ForwardedProposal(new ReplicaId(0), proposal));
 
@@ -330,7 +331,7 @@ public sealed class ConsensusActorTests : ActorTests
         Sys.EventStream.Subscribe(TestActor, typeof(Error));
         var setup = SetupOf(0, Store()).Convert();
         var log = new BusLogging(Sys.EventStream, "replica", typeof(ConsensusActor), DefaultLogMessageFormatter.Instance);
-        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), log);
+        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), log, HostRuntime.Default);
 
         interpreter.Run(new Effect.RecordWasOld(new View(7)));
         interpreter.Run(new Effect.RecordWasOld(new View(9)));

@@ -20,7 +20,7 @@ public static class Hunter
         Invariants.DefaultJudges = judges;
         try
         {
-            Hunts[hunt]();
+            (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
             return null;
         }
         catch (InvariantBrokenException broken)

@@ -252,6 +252,20 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
+    public void An_old_challenge_over_the_connection_of_the_living_process_is_no_evidence()
+    {
+        var connection = new RecordedSource();
+        _actor.Tell(ProofOf(1, Challenge(1)) with { Source = connection });
+        Clock.Advance(PeersActor.HelloInterval);
+        _actor.Tell(HelloOf(1, 0x777, 5) with { Source = connection });
+        Receive<LinkProof>(1);
+
+        _actor.Tell(ProofOf(1, Challenge(1)) with { Source = connection });
+
+        Assert.Empty(_evidence.Evidence);
+    }
+
+    [Fact]
     public void A_restart_is_no_evidence_against_anybody()
     {
         _actor.Tell(ProofOf(1, Challenge(1)));

@@ -37,4 +37,27 @@ public sealed class AuctionHouseTests
 
     [Fact]
     public void Released_versions_keep_their_commands_and_rows() => Contract.Check(new AuctionHouse());
+
+    [Fact]
+    public void No_accepted_bid_is_lost_whatever_the_faults() =>
+        FaultSimulation.Run(() => new AuctionHouse(), () => new Bidders(), new FaultSimulationOptions { Seeds = 4 });
+
+    private sealed class Bidders : IWorkload
+    {
+        private readonly Dictionary<Guid, long> _highestAccepted = [];
+
+        public async Task RequestAsync(TypedClient client, Random random)
+        {
+            var lot = _highestAccepted.Count == 0 || random.Next(4) == 0
+                ? await client.SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: random.Next(1, 5)))
+                : await client.SendAsync(new PlaceBid(_highestAccepted.Keys.Last(), "ann", random.Next(1000)));
+            _highestAccepted[lot.Id] = Math.Max(lot.Cents, _highestAccepted.GetValueOrDefault(lot.Id));
+        }
+
+        public async Task CheckAsync(TypedClient client)
+        {
+            foreach (var (lot, cents) in _highestAccepted.ToList())
+                Assert.InRange((await client.ReadAsync(new GetLot(lot))).Cents, cents, long.MaxValue);
+        }
+    }
 }

@@ -92,7 +92,7 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
         {
             ProtocolVersion = Frame.VersionOf(genesis.Limits),
             ChainId = WireValues.ToWire(genesis.ChainId),
-            Nonce = ConnectionStatements.NewNonce(),
+            Nonce = ConnectionStatements.NewNonce(HostRuntime.Default),
         };
         await SendAsync(FrameType.Hello, hello, cancellation);
         if (await ReceiveAsync(cancellation) is not (FrameType.Welcome, var welcome))

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace HotStuff.Transport;
+namespace HotStuff;
 
 /// <summary>Listens on a TCP port and accepts its connections.</summary>
 internal static class TcpPort

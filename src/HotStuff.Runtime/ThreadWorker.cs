@@ -1,15 +1,12 @@
-namespace HotStuff.StateStore;
+namespace HotStuff;
 
-/// <summary>A thread that runs jobs in order. It sleeps without spinning, and starts with its first job.</summary>
-/// <param name="name">The thread's name; null to run each job synchronously on the caller's thread, as seeded tests need.</param>
-/// <param name="failed">Receives a job's exception. Later jobs still run.</param>
-internal sealed class Worker(string? name, Action<Exception> failed) : IDisposable
+/// <summary>A worker whose thread sleeps without spinning, and starts with its first job.</summary>
+internal sealed class ThreadWorker(string name, Action<Exception> failed) : IWorker
 {
     private readonly Queue<Action> _jobs = new();
     private Thread? _thread;
     private bool _isEnding;
 
-    /// <summary>Jobs that are queued or running.</summary>
     public int Count
     {
         get
@@ -19,15 +16,8 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Jobs submitted after <see cref="Dispose"/> are dropped.</summary>
     public void Run(Action job)
     {
-        if (name is null)
-        {
-            Try(job);
-            return;
-        }
-
         lock (_jobs)
         {
             if (_isEnding)
@@ -41,7 +31,6 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Blocks until at most the given number of jobs are left.</summary>
     public void WaitFor(int left)
     {
         lock (_jobs)
@@ -51,7 +40,10 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Finishes the queued jobs and stops the thread.</summary>
+    public void WaitFor(Task task) => Task.WaitAny([task], CancellationToken.None);
+
+    public void Sleep(TimeSpan duration) => Thread.Sleep(duration);
+
     public void Dispose()
     {
         lock (_jobs)

@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// The one place from which a node gets its clock, randomness, scheduler, links and stores. This class provides the real ones, and the
+/// node simulator overrides them.
+/// </summary>
+internal class NodeEnvironment(HostRuntime runtime)
+{
+    private static readonly TimeSpan BetweenPeaks = TimeSpan.FromSeconds(1);
+
+    private PeakMemory? _peak;
+
+    public static NodeEnvironment Real { get; } = new(HostRuntime.Default);
+
+    public HostRuntime Runtime => runtime;
+
+    public static NodeEnvironment Of(ActorSystem system) => system.Settings.Setup.Get<EnvironmentSetup>().GetOrElse(null!)?.Value ?? Real;
+
+    /// <summary>The epoch that the operator has given to this replica; null if none.</summary>
+    public virtual NextEpoch? LoadNextEpoch(NodeSettings settings) => settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
+
+    public virtual IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => ReplicaStores.Open(
+        settings.Durability == Durability.Memory ? null : settings.DataDirectory,
+        settings.Durability,
+        genesis.ChainId,
+        self,
+        genesis.Limits);
+
+    public virtual IStateDisk OpenStateDisk(NodeSettings settings) => settings.Durability == Durability.Memory
+        ? new MemoryDisk()
+        : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes);
+
+    /// <summary>Starts the consensus system, which listens for peers on return.</summary>
+    public virtual ActorSystem StartSystem(Config config, ActorSystemSetup setup) => ActorSystem.Create(
+        ConsensusSystem.Name,
+        setup.And(BootstrapSetup.Create().WithConfig(config)).And(new RuntimeSetup(runtime)).And(new EnvironmentSetup(this)));
+
+    public virtual async Task StopSystemAsync(ActorSystem system)
+    {
+        await AkkaLogs.DrainAsync(system);
+        await system.Terminate();
+    }
+
+    /// <summary>The address at which peers reach the system.</summary>
+    public virtual Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
+
+    /// <summary>References an actor of another system. A message to it opens a connection if there is none.</summary>
+    public virtual IInternalActorRef Resolve(ActorSystem system, ActorPath remote) =>
+        (IInternalActorRef)((ExtendedActorSystem)system).Provider.ResolveActorRef(remote.ToString());
+
+    public virtual ProcessUsage MeasureProcess()
+    {
+        var cpu = Environment.CpuUsage;
+        var resident = Environment.WorkingSet;
+        return new ProcessUsage(
+            cpu.TotalTime,
+            cpu.UserTime,
+            resident,
+            Math.Max(resident, RecentPeak()),
+            GC.GetTotalPauseDuration(),
+            GC.CollectionCount(0),
+            GC.GetTotalAllocatedBytes());
+    }
+
+    // On Linux, Process reads one file per thread. The value is cached, because every client that was idle requests a status.
+    private long RecentPeak()
+    {
+        if (_peak is { } known && runtime.Time.GetElapsedTime(known.At) < BetweenPeaks)
+            return known.Bytes;
+        using var process = Process.GetCurrentProcess();
+        return (_peak = new PeakMemory(process.PeakWorkingSet64, runtime.Time.GetTimestamp())).Bytes;
+    }
+
+    private sealed record PeakMemory(long Bytes, long At);
+
+    // Akka finds a setup by its exact type, which a subclass of the environment would not have.
+    private sealed class EnvironmentSetup(NodeEnvironment value) : Setup
+    {
+        public NodeEnvironment Value => value;
+    }
+}
+
+/// <summary>What a node's process has used since it started.</summary>
+internal readonly record struct ProcessUsage(
+    TimeSpan Cpu, TimeSpan UserCpu, long ResidentBytes, long PeakResidentBytes, TimeSpan GcPause, int GcCount, long AllocatedBytes);

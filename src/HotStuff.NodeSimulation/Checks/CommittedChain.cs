@@ -1,0 +1,83 @@
+using HotStuff.Client;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>The blocks that honest replicas have committed, and a reference execution of them that no fault disturbs.</summary>
+internal sealed class CommittedChain(NodeWorld world)
+{
+    private readonly Dictionary<Height, Block> _blocks = [];
+    private readonly ClientKeys _clientKeys = new();
+
+    public Height Height { get; private set; }
+
+    /// <summary>The height of the last block with commands.</summary>
+    private Height LastCommands { get; set; }
+
+    public void Committed(SimulatedNode node, Block block)
+    {
+        if (node.IsByzantine)
+            return;
+        if (!_blocks.TryAdd(block.Height, block))
+        {
+            if (_blocks[block.Height].Id != block.Id)
+                world.Fail(Checks.OneChain, $"{node.Id} committed another block at height {block.Height.Number} than a replica before it");
+            return;
+        }
+
+        world.Agenda.Mix(BitConverter.ToUInt64(block.Id.Hash.ToArray()));
+        if (world.IsTraced)
+            world.Note($"{node.Id} is the first to commit height {block.Height.Number}, with {block.CommandCount} commands");
+        Height = block.Height > Height ? block.Height : Height;
+        LastCommands = block.IsEmpty || block.Height < LastCommands ? LastCommands : block.Height;
+    }
+
+    public void Accused(SimulatedNode accuser, Evidence evidence)
+    {
+        if (!accuser.IsByzantine && !world.Nodes[evidence.Culprit.Index].IsByzantine)
+            world.Fail(Checks.NoFalseEvidence, $"{accuser.Id} accuses the honest {evidence.Culprit}: {evidence.GetType().Name}");
+    }
+
+    /// <summary>Executes all blocks on a new state, and returns that state before the first block and after each.</summary>
+    public IEnumerable<ReplicatedState> Replay(IStateMachine machine)
+    {
+        var epochs = world.Operator.Epochs;
+        var state = new ReplicatedState(
+            machine, world.Genesis.Limits, world.Genesis.ChainId, world.Genesis.Limits.SignedCommands ? _clientKeys.Verify : null)
+        {
+            VersionIn = epoch => epochs[(int)epoch.Number].StateMachineVersion,
+            LimitsIn = epoch => epochs[(int)epoch.Number].Limits,
+        };
+        yield return state;
+        while (_blocks.TryGetValue(state.Height.Next, out var block))
+        {
+            state.Execute(block);
+            yield return state;
+        }
+    }
+
+    /// <summary>
+    /// Compares the honest replicas with the reference. Returns the replica to wait for if one lacks commands, or else null.
+    /// </summary>
+    public async Task<string?> CompareReplicasAsync(SimulatedProcess judge)
+    {
+        var (needed, epoch) = (LastCommands, world.Operator.Epochs[^1].Epoch);
+        var statuses = new List<NodeStatus>();
+        foreach (var node in world.Nodes.Where(node => !node.IsByzantine && !node.HasLeft))
+        {
+            if (await node.StatusAsync(judge) is not { } status)
+                return $"{node.Id} to answer";
+            if (status.Executed < needed || status.Epoch < epoch)
+                return $"{node.Id} to catch up: it has executed height {status.Executed.Number} of {needed.Number}";
+            statuses.Add(status);
+        }
+
+        foreach (var state in Replay(world.Workload.CreateMachine(world.Nodes.Max(node => node.Version))))
+        {
+            foreach (var status in statuses.Where(status => status.Executed == state.Height && status.StateDigest != state.Digest()))
+                world.Fail(Checks.EqualStates, $"the state of {status.Replica} at height {state.Height.Number} does not fit its blocks");
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,33 @@
+using HotStuff.Cluster;
+using HotStuff.Cluster.Clients;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// The collections of a node that may grow large, by type and field, with the setting or documented number that bounds each.
+/// </summary>
+internal static class KnownBounds
+{
+    public static Dictionary<string, long> Of(NodeSettings settings, ProtocolLimits limits)
+    {
+        (long Bound, string[] Names)[] bounds =
+        [
+            (limits.MaxSessions, ["ClientTable._sessions", "ClientTable._byActivity"]),
+            ((long)limits.MaxSessions * limits.ClientWindow, ["ClientTable._kept", "Share.Kept"]),
+            // Forgotten results stay in the list until they are half of it.
+            ((2 * limits.ClientWindow) + 16, ["ClientSession._kept"]),
+            (
+                settings.Bounds.MempoolCommands,
+                ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
+            ),
+            (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
+            (32_768, ["DigestCache._young", "DigestCache._old"]),
+            (128, ["ClientKeys._young", "ClientKeys._old"]),
+            (settings.Gateway.MaxConnections + 64, ["ConnectionLimit._slots"]),
+            (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),
+            (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting"]),
+        ];
+        return bounds.SelectMany(row => row.Names.Select(name => KeyValuePair.Create(name, row.Bound)))
+            .ToDictionary(StringComparer.Ordinal);
+    }
+}

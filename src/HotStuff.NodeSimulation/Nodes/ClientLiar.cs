@@ -1,0 +1,206 @@
+using System.Buffers;
+using Google.Protobuf;
+using HotStuff.ClientProtocol;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// Makes a Byzantine replica lie on one client connection, with valid signatures: in results, rejections, queries, change feeds, proofs and
+/// statuses.
+/// </summary>
+internal sealed class ClientLiar
+{
+    private readonly SimulatedStream _toClient;
+    private readonly IReplicaSigner _signer;
+    private readonly ChainId _chain;
+    private readonly Dice _dice;
+    private readonly int _perMille;
+    private readonly Dictionary<ulong, ByteString> _provenKeys = [];
+    private ByteString _nonce = ByteString.Empty;
+    private ByteString _earlierAnswer = ByteString.Empty;
+    private ClientId _client;
+
+    private ClientLiar(SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
+    {
+        _toClient = toClient;
+        _signer = signer;
+        _chain = chain;
+        _dice = dice;
+        _perMille = dice.Pick([300, 700, 1000]);
+    }
+
+    public static void Intercept(SimulatedStream fromClient, SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
+    {
+        var liar = new ClientLiar(toClient, signer, chain, dice);
+        var requests = new FrameTap(isLittleEndian: false, liar.OnRequest);
+        fromClient.Tap = bytes =>
+        {
+            requests.Write(bytes);
+            fromClient.Send(bytes.ToArray());
+        };
+        toClient.Tap = new FrameTap(isLittleEndian: false, liar.OnResponse).Write;
+    }
+
+    private static FrameType TypeOf(byte[] frame) => frame.Length < Frame.HeaderSize ? default : (FrameType)frame[FrameTap.PrefixSize];
+
+    private static T? Parse<T>(MessageParser<T> parser, byte[] frame)
+        where T : class, IMessage<T> =>
+        Frame.TryParse(parser, new ReadOnlySequence<byte>(frame.AsMemory(Frame.HeaderSize)), out var message) ? message : null;
+
+    private void OnRequest(byte[] frame)
+    {
+        switch (TypeOf(frame))
+        {
+            case FrameType.Hello:
+                _nonce = Parse(Parsers.Hello, frame)?.Nonce is { Length: ConnectionStatements.NonceSize } nonce ? nonce : _nonce;
+                break;
+            case FrameType.OpenSession when Parse(Parsers.OpenSession, frame) is { } open:
+                _client = WireValues.Client(open.ClientId) ?? _client;
+                break;
+            case FrameType.QueryRequest when Parse(Parsers.QueryRequest, frame) is { Checkpoints: > 0 } request:
+                _provenKeys[request.Id] = request.Query;
+                break;
+            case FrameType.Submit when _dice.Chance(_perMille / 2) && Parse(Parsers.Submit, frame) is { } submit:
+                Reject(submit.Segment.Memory);
+                break;
+        }
+    }
+
+    /// <summary>Rejects a batch that the replica orders nevertheless.</summary>
+    private void Reject(ReadOnlyMemory<byte> encoded)
+    {
+        if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } batch)
+            return;
+        SendSigned(FrameType.Rejected, new Rejected
+        {
+            FirstSequence = (ulong)batch.FirstSequence,
+            Count = (uint)batch.Count,
+            Reason = _dice.Pick(Enum.GetValues<Rejected.Types.Reason>()),
+            RetryAfterMs = _dice.Pick<uint>([0, 100, uint.MaxValue]),
+            Height = FalseNumber(0),
+            Commands = WireValues.ToWire(batch.BodyDigest),
+        });
+    }
+
+    private void OnResponse(byte[] frame)
+    {
+        var lies = _dice.Chance(_perMille);
+        if (lies && TypeOf(frame) == FrameType.Replies)
+            Falsify(Parse(Parsers.Replies, frame)!);
+        else if (!lies || TypeOf(frame) != FrameType.Signed || !TryFalsify(Parse(Parsers.Signed, frame)!))
+            _toClient.Send(frame);
+    }
+
+    private void Falsify(Replies replies)
+    {
+        foreach (var segment in replies.Segments)
+            segment.Results = Altered(segment.Results);
+        var batch = replies.Segments.Select(segment => WireValues.SignedResults(_client, segment)).OfType<SegmentResults>().ToList();
+        if (batch.Count > 0)
+        {
+            var statement = SignedBytes.Reply(
+                _chain, WireValues.Epoch(replies.Epoch), _signer.Replica, _client, SegmentResults.ReceiptsOf(batch));
+            replies.Signature = ByteString.CopyFrom(_signer.Sign(statement).Bytes.Span);
+        }
+
+        replies.NextProposer = (uint)_signer.Replica.Index;
+        // Twice, in case the client counts messages instead of replicas.
+        Send(FrameType.Replies, replies);
+        Send(FrameType.Replies, replies);
+    }
+
+    private bool TryFalsify(Signed signed)
+    {
+        switch ((FrameType)signed.Type)
+        {
+            case FrameType.QueryReply:
+                var reply = Falsify(QueryReply.Parser.ParseFrom(signed.Message));
+                SendSigned(FrameType.QueryReply, reply);
+                SendSigned(FrameType.QueryReply, reply);
+                return true;
+            case FrameType.StatusReply:
+                var status = StatusReply.Parser.ParseFrom(signed.Message);
+                status.CommittedHeight = status.ExecutedHeight = FalseNumber(status.ExecutedHeight);
+                SendSigned(FrameType.StatusReply, status);
+                return true;
+            case FrameType.Welcome:
+                var welcome = Welcome.Parser.ParseFrom(signed.Message);
+                welcome.Height = FalseNumber(welcome.Height);
+                welcome.Window = _dice.Pick<uint>([1, welcome.Window, uint.MaxValue]);
+                welcome.MaxCommandBytes = _dice.Pick<uint>([1, welcome.MaxCommandBytes, uint.MaxValue]);
+                welcome.KnowsAddresses = _dice.Chance(500);
+                SendSigned(FrameType.Welcome, welcome);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private QueryReply Falsify(QueryReply reply)
+    {
+        var truth = reply.Result;
+        if (_provenKeys.Remove(reply.Id, out var key) && reply.Outcome == QueryReply.Types.Outcome.Answered)
+        {
+            reply.Result = FalseProofs(KeyProofs.Parser.ParseFrom(truth), key).ToByteString();
+            return reply;
+        }
+
+        // A true answer with a false height is the most dangerous lie, because it matches those of the honest replicas.
+        reply.Result = _dice.Pick([truth, truth, _earlierAnswer, Altered(truth)]);
+        reply.Height = FalseNumber(reply.Height);
+        reply.Outcome = _dice.Chance(150) ? _dice.Pick(Enum.GetValues<QueryReply.Types.Outcome>()) : QueryReply.Types.Outcome.Answered;
+        _earlierAnswer = truth;
+        return reply;
+    }
+
+    private KeyProofs FalseProofs(KeyProofs proofs, ByteString key)
+    {
+        var forged = new KeyProofs();
+        foreach (var proof in proofs.Proofs)
+        {
+            foreach (var entry in proof.Entries.Where(entry => entry.HasValue))
+                entry.Value = Altered(entry.Value);
+            forged.Proofs.Add(proof.SignedValue is null ? proof : KeyProofValues.ToWire(
+                new StateProofContent
+                {
+                    Chain = _chain,
+                    Epoch = WireValues.Epoch(proof.Epoch),
+                    Height = WireValues.Height(proof.Height),
+                    Block = new BlockId(new Digest(proof.Block.Span)),
+                    Key = key.Memory,
+                    IsValueSigned = true,
+                    SignedValue = "forged"u8.ToArray(),
+                },
+                _signer));
+        }
+
+        return forged;
+    }
+
+    private ulong FalseNumber(ulong truth) => _dice.Pick<ulong>([0, truth / 2, truth, truth + 1, truth + 1000, long.MaxValue]);
+
+    /// <summary>Changes one digit if there is one, which keeps JSON and numbers readable, and otherwise any byte.</summary>
+    private ByteString Altered(ByteString truth)
+    {
+        if (truth.IsEmpty)
+            return truth;
+        var bytes = truth.ToByteArray();
+        var digit = bytes.AsSpan().LastIndexOfAnyInRange((byte)'2', (byte)'9');
+        bytes[digit >= 0 && _dice.Chance(800) ? digit : _dice.Below(bytes.Length)] ^= 1;
+        return ByteString.CopyFrom(bytes);
+    }
+
+    private void SendSigned(FrameType type, IMessage message)
+    {
+        if (!_nonce.IsEmpty)
+            Send(FrameType.Signed, ConnectionStatements.Sign(_signer, _chain, _nonce, type, message));
+    }
+
+    private void Send(FrameType type, IMessage message)
+    {
+        var frame = new ArrayBufferWriter<byte>();
+        Frame.Write(frame, type, message, message.CalculateSize());
+        _toClient.Send(frame.WrittenSpan.ToArray());
+    }
+}

@@ -1,0 +1,20 @@
+using HotStuff.Configuration;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>The keys that a replica has had, which stand in for its key files. It signs with one of them.</summary>
+internal sealed class KeyRing(List<ReplicaSigner> all, ReplicaSigner current) : IEpochSigner
+{
+    public ReplicaId Replica => current.Replica;
+
+    public string Origin => "the simulated key file";
+
+    public bool HasKeysOf(Validator validator) => current.HasKeysOf(validator);
+
+    public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last) =>
+        all.Find(keys => keys.HasKeysOf(validator)) is { } found ? new KeyRing(all, found) : null;
+
+    public Signature SignShare(ReadOnlySpan<byte> statement) => current.SignShare(statement);
+
+    public Signature Sign(ReadOnlySpan<byte> statement) => current.Sign(statement);
+}

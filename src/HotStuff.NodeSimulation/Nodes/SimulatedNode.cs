@@ -1,0 +1,174 @@
+using Akka.Event;
+using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.Simulation;
+using HotStuff.Storage;
+using HotStuff.Typed;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>A replica's machine, drive and keys, and the supervisor that starts a real <see cref="ReplicaNode"/> on them.</summary>
+internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSigner firstKeys)
+{
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(400);
+
+    private int _outages;
+
+    public ReplicaId Id => firstKeys.Replica;
+
+    public Machine Machine => machine;
+
+    public List<ReplicaSigner> Keys { get; } = [firstKeys];
+
+    public Drive Drive { get; set; } = new(world.Genesis.ChainId);
+
+    /// <summary>Null while the replica is down.</summary>
+    public SimulatedProcess? Process { get; private set; }
+
+    /// <summary>Null unless the replica is up and has started.</summary>
+    public ReplicaNode? Node { get; private set; }
+
+    /// <summary>The latest version of the rules that the installed program has.</summary>
+    public int Version { get; set; } = 1;
+
+    /// <summary>The epoch in which the replica joins; null for a founder.</summary>
+    public NextEpoch? Joins { get; init; }
+
+    /// <summary>The name of its Byzantine behaviour in the protocol; null if it follows the protocol.</summary>
+    public string? Behaviour { get; set; }
+
+    public bool IsByzantine { get; set; }
+
+    public bool HasLeft { get; private set; }
+
+    public NodeSettings Settings { get; } = world.Plan.SettingsOf(firstKeys.Replica);
+
+    public void Start()
+    {
+        if (Process is not null || _outages > 0 || HasLeft)
+            return;
+        world.Note($"{Id} starts");
+        machine.IsOff = false;
+        Drive.HasFailed = false;
+        var process = Process = new SimulatedProcess(machine);
+        world.Launch(process, () => RunAsync(process));
+    }
+
+    /// <summary>Kills the process, if there is one. The supervisor starts it again after the pause.</summary>
+    public void Crash(TimeSpan pause, bool losesPower)
+    {
+        world.Note($"{Id} {(losesPower ? "loses its power" : "is down")} for {pause.TotalMilliseconds:0} ms");
+        machine.IsOff |= losesPower;
+        Process?.Kill();
+        Process = null;
+        Node = null;
+        if (losesPower)
+            Drive.LosePower(machine.Dice);
+        _outages++;
+        world.Agenda.Schedule(pause, () =>
+        {
+            _outages--;
+            Start();
+        });
+    }
+
+    /// <summary>Stops the node as its operator would. The supervisor starts it again.</summary>
+    public void Restart()
+    {
+        if (Node is { } node)
+            Process!.Soon(() => _ = node.StopAsync());
+        else
+            Crash(RestartDelay, losesPower: false);
+    }
+
+    public void Leave()
+    {
+        HasLeft = true;
+        Restart();
+    }
+
+    /// <summary>Null if the replica is down or does not answer.</summary>
+    public async Task<NodeStatus?> StatusAsync(SimulatedProcess asker)
+    {
+        if (Node is not { } node)
+            return null;
+        NodeStatus? status = null;
+        var asked = Process!.Run(async () => status = (await node.ReportAsync(withDigest: true, CancellationToken.None)).Status);
+        await Task.WhenAny(asked, asker.Delay(TimeSpan.FromSeconds(1)));
+        return status;
+    }
+
+    private async Task RunAsync(SimulatedProcess process)
+    {
+        var store = new DriveStore(Drive, process)
+        {
+            Committed = block => world.Chain.Committed(this, block),
+            Accused = evidence => world.Chain.Accused(this, evidence),
+        };
+        var environment = new SimulatedEnvironment(process, Drive, store) { Joins = Joins, Logged = entry => OnLog(process, entry) };
+        var stateMachine = world.Workload.CreateMachine(Version);
+        string? failure;
+        try
+        {
+            var signer = new KeyRing(Keys, Keys[0]);
+            Func<Replica, EffectFilter>? misbehave = Behaviour is null ? null : Misbehave;
+            var node = await ReplicaNode.StartCheckedAsync(
+                environment, _ => { }, Settings, world.Genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
+            if (process.IsDead)
+                return;
+            Node = node;
+            if (stateMachine is TypedStateMachine typed)
+                world.Launch(process, () => TickAsync(process, node, typed));
+            failure = (await node.WhenStopped).Failure;
+        }
+        catch (StoreException exception)
+        {
+            failure = exception.Message;
+        }
+
+        if (process.IsDead)
+            return;
+        world.Note($"{Id} has stopped{(failure is null ? "" : $": {failure}")}");
+        if (failure is not null && !Drive.HasFailed && !IsByzantine)
+            world.Fail(Checks.NeverStops, $"{Id} stopped on a healthy disk: {failure}");
+        Crash(RestartDelay, losesPower: false);
+    }
+
+    /// <summary>Does what the host of a typed service does beside its replica.</summary>
+    private Task TickAsync(SimulatedProcess process, ReplicaNode node, TypedStateMachine typed)
+    {
+        var client = new TypedClient(new ReconnectingClient(world.OptionsOf(process)));
+        var observer = new NodeObserver(node, process.Time);
+        var loop = new TickLoop(
+            client,
+            now => typed.NeedsTick(now, node.Configuration.StateMachineVersion),
+            async () => await observer.ReportAsync() is { Protocol.HasAbandonedCommands: true },
+            problem => world.Note($"{Id} cannot tick: {problem}"));
+        return loop.RunAsync(CancellationToken.None);
+    }
+
+    private EffectFilter Misbehave(Replica replica)
+    {
+        var epoch = world.Operator.Epochs[(int)replica.Epoch.Number];
+        var behaviour = Behaviours.Create(Behaviour!, machine.Dice.Below(int.MaxValue));
+        var self = new ByzantineContext(
+            epoch.Committee,
+            ProtocolRules.Create(epoch.Protocol)!,
+            LeaderElections.Create(epoch.Leaders, epoch.Committee)!,
+            Keys[0],
+            replica,
+            Settings.ReplicaOptions(replica.Limits));
+        return (happened, effects) => behaviour.Instead(self, happened, effects);
+    }
+
+    private void OnLog(SimulatedProcess process, LogEvent entry)
+    {
+        if (process.IsDead)
+            return;
+        var isError = entry.LogLevel() == LogLevel.ErrorLevel;
+        if (isError || world.IsTraced)
+            world.Note($"{Id} logs: {entry.Message}");
+        if (isError && !Drive.HasFailed && !IsByzantine)
+            world.Fail(Checks.NeverStops, $"{Id} logged an error on a healthy disk: {entry.Message}", entry.Cause);
+    }
+}

@@ -1,0 +1,140 @@
+using System.Collections.Immutable;
+using HotStuff.Typed;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// The typed service that the seeds run. Every command appends a numbered posting, so the state shows the order of execution.
+/// </summary>
+internal class Ledger : TypedStateMachine
+{
+    private static readonly TableIndex<int?, Posting> ByAccount = new("by-account", posting => posting.Account);
+
+    private readonly Table<long, Posting> _postings = new("postings", ByAccount);
+    private readonly Table<(string Bank, int Account), long> _balances = new("balances");
+    private readonly Table<long, TimerId> _reminders = new("reminders");
+
+    public enum Problem
+    {
+        Overdrawn,
+        NoReminder,
+    }
+
+    public enum Kind
+    {
+        Deposit,
+        Reminder,
+        EndlessReminder,
+        Cancellation,
+        Alarm,
+        Bonus,
+    }
+
+    public Posting Apply(Deposit deposit)
+    {
+        // The refusal must roll this posting back.
+        var posting = Post(Kind.Deposit, deposit.Id, deposit.Account, deposit.Amount) with { Note = deposit.Note, Tag = NewId() };
+        Refuse(posting.Balance < 0, Problem.Overdrawn, $"account {deposit.Account} is overdrawn");
+        return _postings[posting.Number] = posting;
+    }
+
+    public Posting Apply(Remind remind)
+    {
+        _reminders[remind.Id] = ScheduleCancelable(Now + remind.After ?? DateTimeOffset.MaxValue, new Alarm(remind.Id));
+        return Post(remind.After is null ? Kind.EndlessReminder : Kind.Reminder, remind.Id, account: 0, amount: 0);
+    }
+
+    public Posting Apply(Cancel cancel)
+    {
+        Refuse(!_reminders.TryGetValue(cancel.Reminder, out var timer) || !CancelTimer(timer), Problem.NoReminder);
+        _reminders.Remove(cancel.Reminder);
+        return Post(Kind.Cancellation, cancel.Id, account: 0, amount: 0, cancel.Reminder);
+    }
+
+    public Posting Apply(Alarm alarm)
+    {
+        _reminders.Remove(alarm.Reminder);
+        return Post(Kind.Alarm, -alarm.Reminder, account: 0, amount: 0, alarm.Reminder);
+    }
+
+    public Statement Query(GetStatement query) => new(
+        _postings.Count,
+        _balances.GetValueOrDefault(("bank", query.Account)),
+        _postings.By(ByAccount).EqualTo(query.Account).Descending().Select(row => row.Key).FirstOrDefault(),
+        _balances.Within("bank").Sum(row => row.Value));
+
+    public TablePage<Posting> Query(ListPostings query) => _postings.ByKey().ToPage(size: 16, query.Cursor);
+
+    protected Posting Post(Kind kind, long id, int account, long amount, long reminder = 0)
+    {
+        var balance = _balances[("bank", account)] = _balances.GetValueOrDefault(("bank", account)) + amount;
+        AfterBalance(_balances);
+        var number = _postings.Count + 1;
+        return _postings[number] = new Posting(number, kind, id, account, amount, balance, Now, reminder, Note: "", Tag: null);
+    }
+
+    protected virtual void AfterBalance(Table<(string Bank, int Account), long> balances)
+    {
+    }
+
+    /// <summary>A row of the ledger. <paramref name="Id"/> identifies the request that caused it.</summary>
+    public sealed record Posting(
+        long Number,
+        Kind Kind,
+        long Id,
+        int Account,
+        long Amount,
+        long Balance,
+        DateTimeOffset Time,
+        long Reminder,
+        string Note,
+        Guid? Tag);
+
+    public sealed record Deposit(long Id, int Account, long Amount, string Note) : ICommand<Posting>;
+
+    public sealed record Remind(long Id, TimeSpan? After) : ICommand<Posting>;
+
+    public sealed record Cancel(long Id, long Reminder) : ICommand<Posting>;
+
+    [TimerOnly]
+    public sealed record Alarm(long Reminder) : ICommand<Posting>;
+
+    public sealed record GetStatement(int Account) : IQuery<Statement>;
+
+    /// <summary>The number of all postings, an account's balance and its last posting, and the sum of all balances.</summary>
+    public sealed record Statement(long Postings, long Balance, long LastOfAccount, long Total);
+
+    public sealed record ListPostings(string? Cursor) : IQuery<TablePage<Posting>>;
+}
+
+/// <summary>The next release of the ledger, with version 2 of the rules.</summary>
+internal sealed class LedgerVersion2 : Ledger
+{
+    [Since(2)]
+    private readonly Table<Guid, ImmutableArray<long>> _bonuses = new("bonuses");
+
+    public override int LatestVersion => 2;
+
+    public Posting Apply(Bonus bonus)
+    {
+        _bonuses[NewId()] = [bonus.Id];
+        return Post(Kind.Bonus, bonus.Id, bonus.Account, amount: 7);
+    }
+
+    // A new release may write what the old one left alone, as long as the rows stay the same. In format 2 it may not, because a
+    // change lists all rows that it wrote.
+    protected override void AfterBalance(Table<(string Bank, int Account), long> balances)
+    {
+        foreach (var (key, balance) in IsFormat2 ? [] : balances.ToList())
+            balances[key] = balance;
+    }
+
+    protected override void Begin(int version)
+    {
+        if (version == 2)
+            _bonuses[Guid.Empty] = [];
+    }
+
+    [Since(2)]
+    public sealed record Bonus(long Id, int Account) : ICommand<Posting>;
+}

@@ -1,0 +1,237 @@
+using System.Buffers;
+using System.Text;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.Typed;
+using static HotStuff.NodeSimulation.Ledger;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// Clients of the <see cref="Ledger"/>, which use commands, idempotency keys, timers, reads, queries, receipts and changes.
+/// </summary>
+internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
+{
+    private const int Accounts = 3;
+
+    private readonly LedgerHistory _history = new(world);
+    private readonly List<(long Id, ICommand<Posting> Command)> _keyed = [];
+    private readonly List<long> _reminders = [];
+    private readonly List<Posting> _followed = [];
+    private List<Posting> _postings = [];
+    private long _lastId;
+    private int? _version;
+
+    public override bool HasVersion2 => true;
+
+    public override IStateMachine CreateMachine(int version) => version == 1 ? new Ledger() : new LedgerVersion2();
+
+    public override byte[] Garbage(byte[] junk, SimulatedProcess process) => junk.Length == 0 ? [] : Envelope.Command(
+        RequestKind.Command,
+        process.RandomBytes(16),
+        process.Time.GetUtcNow().AddHours(junk[0] % 4 == 0 ? 1000 : 0.5).ToUnixTimeMilliseconds(),
+        Envelope.Call(junk[0] % 3 == 0 ? nameof(Deposit) : "Unknown", junk));
+
+    public override void Start()
+    {
+        base.Start();
+        var subscriber = NewClient("subscriber");
+        World.Launch(subscriber.Process, () => FollowAsync(subscriber));
+    }
+
+    /// <summary>
+    /// Reads the ledger, once every timer has fired. Only the hosts' own ticks can make that happen, so this sends no command.
+    /// </summary>
+    public override async Task FinishAsync(SimulatedProcess judge)
+    {
+        while (LedgerHistory.PendingReminders(_postings = ReadPostings()).Any())
+            await judge.Delay(TimeSpan.FromMilliseconds(500));
+    }
+
+    public override string? WhyUnfinished() =>
+        _followed.Count < _postings.Count ? $"the subscriber, which has {_followed.Count} of {_postings.Count} changes" : null;
+
+    public override void Verify()
+    {
+        var postings = ReadPostings();
+        _history.Verify(postings);
+        VerifyGarbageIsNotStored();
+        if (_followed.Zip(postings).FirstOrDefault(pair => pair.First != pair.Second) is ({ } followed, var posting))
+            World.Fail(Checks.ChangesInOrder, $"the subscriber got {followed} in place of {posting}");
+    }
+
+    protected override Task RequestAsync(SimulatedClient client)
+    {
+        var (dice, id) = (client.Dice, ++_lastId);
+        switch (dice.Below(14))
+        {
+            case 0:
+                _reminders.Add(id);
+                return SendAsync(client, id, new Remind(id, dice.Chance(150) ? null : TimeSpan.FromMilliseconds(dice.Below(3000))));
+            case 1 when _reminders.Count > 0:
+                return SendAsync(client, id, new Cancel(id, _reminders[^1]));
+            case 2 when _keyed.Count > 0:
+                var (earlier, command) = _keyed[^dice.Between(1, Math.Min(2, _keyed.Count))];
+                return SendAsync(client, earlier, command, isKeyed: true);
+            case 2 or 3 or 4:
+                _keyed.Add((id, NewDeposit(id, dice)));
+                return SendAsync(client, id, _keyed[^1].Command, isKeyed: true);
+            case 5 or 6 or 7:
+                return ReadAsync(client, dice.Below(Accounts), isOrdered: dice.Chance(400));
+            case 8:
+                return SendAsync(client, id, new LedgerVersion2.Bonus(id, dice.Below(Accounts)));
+            case 9:
+                var ids = Enumerable.Range(0, dice.Between(2, 12)).Select(_ => ++_lastId).ToList();
+                return Task.WhenAll(ids.Select(one => SendAsync(client, one, NewDeposit(one, dice))));
+            case 10 when _reminders.Count > 0 && dice.Chance(500):
+                return RingEarlyAsync(client);
+            case 11 when dice.Chance(500):
+                return SubscribeElsewhereAsync(client);
+            default:
+                return SendAsync(client, id, NewDeposit(id, dice));
+        }
+    }
+
+    private static Deposit NewDeposit(long id, Dice dice) =>
+        new(id, dice.Below(Accounts), dice.Between(-40, 60), new string(dice.Pick(['x', 'é', '"']), dice.Pick([0, 0, 10, 600])));
+
+    private async Task SendAsync(SimulatedClient client, long id, ICommand<Posting> command, bool isKeyed = false)
+    {
+        var call = _history.Begin(client.Name, id, command, isKeyed);
+        var key = isKeyed ? $"key-{id}" : null;
+        try
+        {
+            _history.Answered(call, client.Dice.Chance(150) ? await SendWithReceiptAsync() : await client.Typed.SendAsync(command, key));
+        }
+        catch (RefusedException refusal)
+        {
+            _history.Refused(call, refusal);
+            // A command that comes too late has not been served.
+            if (refusal.Kind == RefusalKind.TooLate)
+                throw new HotStuffClientException(ClientFailure.TimedOut, refusal.Message, refusal);
+        }
+        catch (HotStuffClientException failure)
+        {
+            _history.Failed(call, failure);
+            throw;
+        }
+
+        async Task<Posting> SendWithReceiptAsync()
+        {
+            var (posting, receipt) = await client.Typed.SendWithReceiptAsync(command, key);
+            var proven = Receipt.Read(receipt.ToJson()).Verify(World.Genesis, out var problem);
+            if (proven is null || ProvenRequest.TryRead(proven) is not { } request
+                || TypedJson.ReadLeniently<Posting>(request.Answer.Span) != posting)
+            {
+                World.Fail(Checks.ProofsAreTrue, $"the receipt of {client.Name} does not prove {posting}: {problem}");
+            }
+
+            return posting;
+        }
+    }
+
+    private async Task ReadAsync(SimulatedClient client, int account, bool isOrdered)
+    {
+        var (read, query) = (_history.BeginRead(client.Name, account, isOrdered), new GetStatement(account));
+        _history.Answered(read, isOrdered ? await client.Typed.ReadAsync(query) : await client.Typed.QueryAsync(query));
+    }
+
+    private async Task RingEarlyAsync(SimulatedClient client)
+    {
+        try
+        {
+            await client.Typed.SendAsync(new Alarm(_reminders[^1]));
+            World.Fail(Checks.TimerFiresOnce, $"{client.Name} has run the command of a timer");
+        }
+        catch (Exception exception) when (exception is RefusedException or HotStuffClientException { Reason: ClientFailure.Denied })
+        {
+            // As it should be.
+        }
+    }
+
+    /// <summary>Subscribes at a position that the chain does not have, as a subscriber of a restored chain would.</summary>
+    private async Task SubscribeElsewhereAsync(SimulatedClient client)
+    {
+        var position = _followed.Count > 0 && client.Dice.Chance(500) ? new ChangePosition(1, history: 1) : new ChangePosition(10_000, 0);
+        try
+        {
+            await foreach (var change in client.Typed.ChangesAfterAsync(position))
+            {
+                World.Fail(Checks.ChangesInOrder, $"{client.Name} got change {change.Number} after {position}, which the chain never had");
+                break;
+            }
+        }
+        catch (ChangesGoneException gone) when (gone.IsOtherHistory)
+        {
+            // As it should be.
+        }
+    }
+
+    /// <summary>Follows the change feed. Sometimes it takes its time, or subscribes again from its position.</summary>
+    private async Task FollowAsync(SimulatedClient subscriber)
+    {
+        var position = default(ChangePosition);
+        while (true)
+        {
+            await PersistAsync(subscriber.Process, async () =>
+            {
+                await foreach (var change in subscriber.Typed.ChangesAfterAsync(ChangePosition.Parse($"{position}")))
+                {
+                    if (change.Number != position.Number + 1)
+                        World.Fail(Checks.ChangesInOrder, $"the subscriber got change {change.Number} after change {position.Number}");
+                    position = change.Position;
+                    Take(change);
+                    if (subscriber.Dice.Chance(50))
+                        await subscriber.Process.Delay(World.Plan.Think);
+                    if (subscriber.Dice.Chance(50))
+                        break;
+                }
+
+                return true;
+            });
+        }
+    }
+
+    private void Take(Change change)
+    {
+        if (change.Version > _version && !change.StartsVersion && _version is not null)
+            World.Fail(Checks.ChangesInOrder, $"the subscriber was not told that version {change.Version} has begun");
+        _version = change.Version;
+        if (change.StartsVersion)
+            return;
+        var posting = TypedJson.ReadLeniently<Posting>(change.Answer.Span);
+        _followed.Add(posting);
+        if (change.Rows?.Any(row => row.Is<long, Posting>("postings", out _, out var written) && written == posting) == false)
+            World.Fail(Checks.ChangesInOrder, $"change {change.Number} lacks its row: {Encoding.UTF8.GetString(change.Command.Span)}");
+    }
+
+    /// <summary>
+    /// Each request may leave a posting with its index entry, a change, a response, a timer, and the same again for that timer.
+    /// </summary>
+    private void VerifyGarbageIsNotStored()
+    {
+        var ledger = new LedgerVersion2();
+        _ = World.Chain.Replay(ledger).Last();
+        var entries = ((IStoredMachine)ledger).Store.Entries.Count;
+        if (World.Genesis.Limits.TypedFormat >= 2 && entries > 50 + (10 * _lastId))
+            World.Fail(Checks.Bounded, $"the state has {entries} entries after {_lastId} valid requests");
+    }
+
+    /// <summary>The postings that the committed blocks give.</summary>
+    private List<Posting> ReadPostings()
+    {
+        var state = World.Chain.Replay(new LedgerVersion2()).Last();
+        var postings = new List<Posting>();
+        string? cursor = null;
+        do
+        {
+            var answer = new ArrayBufferWriter<byte>();
+            state.Query([(byte)RequestKind.Query, .. Envelope.Call(new ListPostings(cursor), version: 1)], answer);
+            var page = TypedJson.ReadLeniently<TablePage<Posting>>(answer.WrittenSpan[1..]);
+            postings.AddRange(page.Items);
+            cursor = page.Next;
+        }
+        while (cursor is not null);
+        return postings;
+    }
+}

@@ -1,0 +1,120 @@
+using HotStuff.Client;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>A state machine, the honest clients that use it, and the checks of what they see.</summary>
+internal abstract class Workload(NodeWorld world)
+{
+    // The requests in a row that each client must get answered after the faults.
+    private const int AnswersAfterFaults = 2;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private readonly List<SimulatedProcess> _processes = [];
+
+    /// <summary>The processes of the clients.</summary>
+    public IReadOnlyList<SimulatedProcess> Processes => _processes;
+
+    /// <summary>Whether there is a second version of the rules to upgrade to.</summary>
+    public virtual bool HasVersion2 => false;
+
+    protected NodeWorld World => world;
+
+    public abstract IStateMachine CreateMachine(int version);
+
+    /// <summary>A command for a hostile client, which must not change what honest clients see.</summary>
+    public virtual byte[] Garbage(byte[] junk, SimulatedProcess process) => [0xee, .. junk];
+
+    public virtual void Start()
+    {
+        for (var number = 0; number < world.Plan.Clients; number++)
+        {
+            var client = NewClient($"client {number}");
+            world.Await($"{client.Name} to be served", client.Process, () => UseAsync(client));
+        }
+    }
+
+    /// <summary>Sends the last requests, once all clients have finished.</summary>
+    public abstract Task FinishAsync(SimulatedProcess judge);
+
+    /// <summary>What is still missing after <see cref="FinishAsync"/>; null if nothing.</summary>
+    public virtual string? WhyUnfinished() => null;
+
+    /// <summary>Checks what the clients have seen, at the end of the run.</summary>
+    public virtual void Verify()
+    {
+    }
+
+    /// <summary>Sends one request, or several concurrent ones, and records the outcome.</summary>
+    /// <exception cref="HotStuffClientException">A request has failed.</exception>
+    protected abstract Task RequestAsync(SimulatedClient client);
+
+    protected SimulatedClient NewClient(string name)
+    {
+        var process = world.NewProcess(name);
+        _processes.Add(process);
+        var dice = process.Machine.Dice;
+        var options = world.OptionsOf(process) with
+        {
+            Gateways = dice.Pick(Enum.GetValues<GatewayChoice>()),
+            PreferredGateway = dice.Below(world.Plan.Replicas),
+            OverallTimeout = TimeSpan.FromSeconds(dice.Pick([3, 30])),
+            MaxOutstanding = dice.Pick([4, 4096]),
+        };
+        return new SimulatedClient(process, new ReconnectingClient(options), TimeSpan.FromSeconds(dice.Pick([2, 10, 30])));
+    }
+
+    /// <summary>Repeats a request until it succeeds.</summary>
+    protected async Task<T> PersistAsync<T>(SimulatedProcess process, Func<Task<T>> request)
+    {
+        while (true)
+        {
+            try
+            {
+                return await request();
+            }
+            catch (HotStuffClientException failure)
+            {
+                world.Note($"{process.Machine.Name} fails: {failure.Message}");
+                await process.Delay(Pause);
+            }
+        }
+    }
+
+    private async Task UseAsync(SimulatedClient client)
+    {
+        for (var answered = 0; answered < AnswersAfterFaults;)
+        {
+            var think = world.IsHealed ? Pause : world.Plan.Think;
+            await client.Process.Delay(client.Dice.Between(TimeSpan.Zero, think));
+            var wasHealed = world.IsHealed;
+            try
+            {
+                await RequestAsync(client);
+                world.Count("requests");
+                answered += wasHealed ? 1 : 0;
+            }
+            catch (HotStuffClientException failure)
+            {
+                world.Note($"{client.Name} fails: {failure.Reason}: {failure.Message}");
+                world.Count("failed requests");
+                answered = 0;
+            }
+        }
+    }
+}
+
+/// <summary>The real client library in a process of its own.</summary>
+internal sealed class SimulatedClient(SimulatedProcess process, IHotStuffClient client, TimeSpan patience)
+{
+    public SimulatedProcess Process => process;
+
+    public string Name => process.Machine.Name;
+
+    public Dice Dice => process.Machine.Dice;
+
+    public IHotStuffClient Raw => client;
+
+    public Typed.TypedClient Typed { get; } = new(client) { Patience = patience };
+}

@@ -1,0 +1,203 @@
+using System.Buffers;
+using System.Net.Sockets;
+using Google.Protobuf;
+using HotStuff.ClientProtocol;
+using HotStuff.StateMachine;
+using Hello = HotStuff.ClientProtocol.Hello;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// Attacks a replica's client port with one tactic, until the honest clients have been served. Its commands change nothing that they can
+/// see. It reads only the replica's welcome, and discards or ignores the rest.
+/// </summary>
+internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, Stream connection, ReplicaId replica, Dice dice)
+{
+    private static readonly (string Name, int PauseMs, Func<HostileClient, Task> Step)[] Tactics =
+    [
+        ("floods", 400, client => client.FloodAsync()),
+        ("signs one batch again and again", 60, client => client.SignAgainAsync()),
+        ("signs conflicting and invalid batches", 300, client => client.ConflictAsync()),
+        ("opens many sessions", 500, client => client.ChurnAsync()),
+        ("asks and never reads", 200, client => client.AskAsync()),
+        ("sends garbage", 200, client => client.GarbageAsync()),
+        ("holds idle connections", 1000, client => client.IdleAsync()),
+    ];
+
+    private ByteString _nonce = ByteString.Empty;
+    private ClientSigner _session = null!;
+    private long _sequence = 1;
+
+    private ChainId Chain => world.Genesis.ChainId;
+
+    private Height Later => new(world.Chain.Height.Number + 100_000);
+
+    public static void Start(NodeWorld world, Dice dice)
+    {
+        var process = world.NewProcess("attacker");
+        var tactic = dice.Pick(Tactics);
+        foreach (var target in dice.Some(dice.Between(1, Math.Min(2, world.Plan.Replicas)), world.Plan.Replicas))
+        {
+            world.Note($"a client attacks r{target}: it {tactic.Name}");
+            world.Launch(process, async () =>
+            {
+                while (!world.IsServed)
+                {
+                    await AttackAsync(new ReplicaId(target));
+                    await process.Delay(TimeSpan.FromMilliseconds(500));
+                }
+            });
+        }
+
+        async Task AttackAsync(ReplicaId target)
+        {
+            try
+            {
+                var address = Operator.AddressOf(target.Index);
+                await using var connection = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
+                var client = new HostileClient(world, process, connection, target, dice);
+                await client.GreetAsync(reads: !tactic.Name.Contains("never reads", StringComparison.Ordinal));
+                while (!world.IsServed)
+                {
+                    await tactic.Step(client);
+                    await process.Delay(TimeSpan.FromMilliseconds(dice.Below(tactic.PauseMs)));
+                }
+            }
+            catch (Exception exception) when (exception is IOException or SocketException)
+            {
+                // The replica is down, or has closed the connection.
+            }
+        }
+    }
+
+    private async Task GreetAsync(bool reads)
+    {
+        await SendAsync(FrameType.Hello, new Hello
+        {
+            ProtocolVersion = Frame.SignedProtocolVersion,
+            ChainId = WireValues.ToWire(Chain),
+            Nonce = ConnectionStatements.NewNonce(process),
+        });
+        var buffer = new byte[Frame.MaxWelcomeBytes];
+        var received = new ReadOnlySequence<byte>(buffer.AsMemory(0, await connection.ReadAsync(buffer)));
+        if (Frame.TryRead(ref received, buffer.Length, out var type, out var message) != FrameRead.Complete || type != FrameType.Signed)
+            throw new IOException("no welcome");
+        _nonce = Welcome.Parser.ParseFrom(Signed.Parser.ParseFrom(message).Message).Nonce;
+        await OpenSessionAsync();
+        if (reads)
+            _ = DiscardAsync(buffer);
+    }
+
+    private async Task DiscardAsync(byte[] buffer)
+    {
+        try
+        {
+            while (await connection.ReadAsync(buffer) > 0)
+                continue;
+        }
+        catch (IOException)
+        {
+            // The next write notices.
+        }
+    }
+
+    private async Task OpenSessionAsync()
+    {
+        _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32));
+        _sequence = 1;
+        var statement = ConnectionStatements.OpenSession(Chain, replica, _session.Client, _nonce);
+        await SendAsync(FrameType.OpenSession, new OpenSession
+        {
+            ClientId = WireValues.ToWire(_session.Client),
+            SessionKey = ByteString.CopyFrom(_session.PublicKey.Span),
+            Signature = ByteString.CopyFrom(_session.Sign(statement).Bytes.Span),
+        });
+    }
+
+    private async Task FloodAsync()
+    {
+        for (var batches = dice.Between(1, 8); batches > 0; batches--)
+            await SubmitNextAsync(commands: 16, bytes: dice.Pick([8, 400]));
+    }
+
+    private async Task SignAgainAsync()
+    {
+        if (_sequence == 1)
+            await FloodAsync();
+        await SubmitAsync(_sequence, new Height(Later.Number + (long)world.Agenda.Now.TotalMilliseconds), [KeyValueCommand.Noop([])]);
+    }
+
+    private async Task ConflictAsync()
+    {
+        var first = Math.Max(1, _sequence + dice.Pick([0, 0, -1, -5, 3, 100_000]));
+        await SubmitAsync(first, dice.Chance(200) ? Height.Genesis : Later, Commands(dice.Pick([1, 2, 300]), dice.Pick([0, 8])));
+        await SubmitNextAsync(commands: 1, bytes: dice.Pick([8, 8, 8, 5000]));
+    }
+
+    private async Task ChurnAsync()
+    {
+        for (var sessions = 0; sessions < 8; sessions++)
+        {
+            await OpenSessionAsync();
+            await SubmitNextAsync(commands: 1, bytes: 8);
+        }
+    }
+
+    private async Task AskAsync()
+    {
+        for (var id = 1ul; id <= 20; id++)
+        {
+            await SendAsync(FrameType.QueryRequest, new QueryRequest
+            {
+                Id = id,
+                Query = ByteString.CopyFrom(dice.Chance(500) ? KeyValueCommand.ScanPrefix([], limit: 100) : process.RandomBytes(12)),
+                LeastHeight = dice.Pick<ulong>([0, (ulong)world.Chain.Height.Number + 5, ulong.MaxValue]),
+                Checkpoints = dice.Pick([0u, 0u, 9u]),
+            });
+        }
+
+        await SendAsync(
+            FrameType.StatusRequest, new StatusRequest { IncludeDigest = true, IncludeEvidence = true, IncludePendingEpoch = true });
+        await SendAsync(FrameType.HandoversRequest, new HandoversRequest());
+    }
+
+    private async Task GarbageAsync()
+    {
+        var junk = ByteString.CopyFrom(process.RandomBytes(dice.Pick([0, 3, 200])));
+        await (dice.Below(5) switch
+        {
+            0 => connection.WriteAsync(junk.Memory),
+            1 => SendAsync(FrameType.ProposeEpoch, new ProposeEpoch { Change = junk }),
+            2 => SendAsync(FrameType.AddressNotices, new AddressNotices { Encoded = { junk } }),
+            3 => SendAsync(FrameType.Submit, new Submit { Segment = junk }),
+            _ => SendAsync(dice.Pick(Enum.GetValues<FrameType>()), new Refused { Text = "junk" }),
+        });
+    }
+
+    private async Task IdleAsync()
+    {
+        var address = Operator.AddressOf(replica.Index);
+        for (var connections = 0; connections < 12; connections++)
+            _ = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
+    }
+
+    private ReadOnlyMemory<byte>[] Commands(int count, int bytes) =>
+        [.. Enumerable.Range(0, count).Select(_ => (ReadOnlyMemory<byte>)world.Workload.Garbage(process.RandomBytes(bytes), process))];
+
+    private ValueTask SubmitNextAsync(int commands, int bytes)
+    {
+        _sequence += commands;
+        return SubmitAsync(_sequence - commands, Later, Commands(commands, bytes));
+    }
+
+    private ValueTask SubmitAsync(long first, Height validUntil, ReadOnlyMemory<byte>[] commands) => SendAsync(
+        FrameType.Submit,
+        new Submit { Segment = ByteString.CopyFrom(CommandSegment.Create(Chain, _session, first, validUntil, commands).Encoded.Span) });
+
+    private ValueTask SendAsync(FrameType type, IMessage message)
+    {
+        var frame = new ArrayBufferWriter<byte>();
+        Frame.Write(frame, type, message, message.CalculateSize());
+        return connection.WriteAsync(frame.WrittenMemory);
+    }
+}

@@ -1,0 +1,332 @@
+using System.Collections.Frozen;
+using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.Simulation;
+using HotStuff.Storage;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>Injects one planned fault. Each kind is a method, which begins the fault and schedules its end.</summary>
+internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
+{
+    public const string Clock = "clock";
+
+    private static readonly (string Name, Timing Timing, Action<NodeFaults> Inject)[] Kinds =
+    [
+        ("loss", Timing.Repeated, one => one.Lose()),
+        ("duplication", Timing.Once, one => one.Duplicate()),
+        ("reordering", Timing.Once, one => one.Reorder()),
+        ("filter", Timing.Repeated, one => one.Filter()),
+        ("partition", Timing.Repeated, one => one.Partition()),
+        ("resets", Timing.Repeated, one => one.ResetConnections()),
+        ("crash", Timing.Repeated, one => one.Crash()),
+        ("blackout", Timing.Once, one => one.Blackout()),
+        ("restart", Timing.Repeated, one => one.Restart()),
+        ("pause", Timing.Repeated, one => one.Pause()),
+        ("stall", Timing.Repeated, one => one.Stall()),
+        ("disk", Timing.Repeated, one => one.FailDisk()),
+        ("corruption", Timing.Repeated, one => one.Corrupt()),
+        ("restore", Timing.Once, one => one.Restore()),
+        (Clock, Timing.Repeated, one => one.SetClock()),
+        ("byzantine", Timing.Always, one => one.Misbehave()),
+        ("liars", Timing.Always, one => one.Lie()),
+        ("moves", Timing.Once, one => one.ClaimAddress()),
+        ("clients", Timing.Once, one => one.Attack()),
+        ("readers", Timing.Repeated, one => one.StallReader()),
+        ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
+        ("upgrade", Timing.Once, one => one.Upgrade()),
+        ("salvage", Timing.Once, one => one.Salvage()),
+    ];
+
+    private static readonly FrozenSet<string> SyncResponses =
+        FrozenSet.Create(StringComparer.Ordinal, Manifests.BlockResponse, Manifests.RangeResponse, Manifests.SnapshotResponse);
+
+    private readonly Dice _dice = new(fault.Seed);
+
+    private enum Timing
+    {
+        Once,
+        Repeated,
+        Always,
+    }
+
+    public static IReadOnlyList<string> Names { get; } = [.. Kinds.Select(kind => kind.Name)];
+
+    private SimulatedNode Victim => world.Nodes[world.Plan.Victim];
+
+    private bool ToleratesVictim => world.Genesis.Committee.MaxFaulty > 0;
+
+    // Without signed commands a Byzantine replica can forge them, and nothing is promised to clients.
+    private bool ToleratesByzantine => ToleratesVictim && world.Plan.Limits.SignedCommands;
+
+    private bool SurvivesPowerLoss => world.Plan.Durability == Durability.Fsync;
+
+    public static bool MayRepeat(string kind) => Array.Find(Kinds, known => known.Name == kind).Timing == Timing.Repeated;
+
+    public static void Prepare(NodeWorld world)
+    {
+        foreach (var fault in world.Plan.Faults)
+        {
+            var (_, timing, inject) = Array.Find(Kinds, known => known.Name == fault.Kind);
+            if (timing == Timing.Always)
+                inject(new NodeFaults(world, fault));
+            else
+                world.Agenda.Schedule(fault.From, () => inject(new NodeFaults(world, fault)));
+        }
+    }
+
+    private SimulatedNode AnyNode() => _dice.Pick(world.Nodes);
+
+    private void Begin(string what, Action end)
+    {
+        world.Note($"for {fault.Duration.TotalMilliseconds:0} ms: {what}");
+        world.Agenda.Schedule(fault.Duration, end);
+    }
+
+    private void Apply(string what, PeerTraffic.Rule rule)
+    {
+        world.PeerTraffic.Rules.Add(rule);
+        Begin(what, () => world.PeerTraffic.Rules.Remove(rule));
+    }
+
+    private void Lose()
+    {
+        var perMille = _dice.Pick([20, 100, 400]);
+        Apply($"{perMille} of 1000 messages are lost", _ => _dice.Chance(perMille));
+    }
+
+    private void Duplicate() => Apply("messages arrive twice", message =>
+    {
+        if (_dice.Chance(300))
+            message.SendAfter(_dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+        return false;
+    });
+
+    private void Reorder()
+    {
+        var longest = TimeSpan.FromMilliseconds(_dice.Pick([5, 50, 600]));
+        world.Network.Jitter = longest;
+        world.Agenda.Schedule(fault.Duration, () => world.Network.Jitter = TimeSpan.Zero);
+        Apply($"messages take up to {longest.TotalMilliseconds} ms longer, and overtake each other", message =>
+        {
+            message.SendAfter(_dice.Chance(300) ? _dice.Between(TimeSpan.Zero, longest) : TimeSpan.Zero);
+            return true;
+        });
+    }
+
+    private void Filter()
+    {
+        var manifest = _dice.Pick([.. Manifests.WithAnnounced, Manifests.Proposal, Manifests.Vote, Manifests.Spread, Manifests.Spread]);
+        var (machine, isSender) = (AnyNode().Machine, _dice.Chance(500));
+        Apply(
+            $"messages {manifest} {(isSender ? "from" : "to")} {machine.Name} are lost",
+            message => message.Manifest == manifest && (isSender ? message.From : message.To) == machine);
+    }
+
+    private void Partition()
+    {
+        var count = world.Nodes.Count;
+        var side = _dice.Some(_dice.Between(1, Math.Max(1, count / 2)), count).Select(index => world.Nodes[index].Machine).ToList();
+        var (isOneWay, cutsClients) = (_dice.Chance(250), _dice.Chance(500));
+        var replicas = world.Nodes.Select(node => node.Machine).ToList();
+        Func<Machine, Machine, bool> cuts = (from, to) => side.Contains(from) != side.Contains(to)
+            && (!isOneWay || side.Contains(from))
+            && (cutsClients || (replicas.Contains(from) && replicas.Contains(to)));
+        world.Network.Cuts.Add(cuts);
+        Begin(
+            $"{string.Join(", ", side.Select(machine => machine.Name))} cannot reach the others{(cutsClients ? ", nor the clients" : "")}",
+            () => world.Network.Cuts.Remove(cuts));
+    }
+
+    private void ResetConnections()
+    {
+        world.Note("connections break");
+        var perMille = _dice.Pick([100, 500, 1000]);
+        foreach (var stream in world.Network.Streams.Where(_ => _dice.Chance(perMille)).ToList())
+            stream.Reset();
+    }
+
+    /// <summary>The replica dies just before one of its next writes, or soon anyway.</summary>
+    private void Crash()
+    {
+        var (node, losesPower, end) = (AnyNode(), SurvivesPowerLoss && _dice.Chance(600), world.Agenda.Now + fault.Duration);
+        var hasCrashed = false;
+        node.Drive.Before(_dice.Below(12), CrashNow);
+        world.Agenda.Schedule(fault.Duration / 3, CrashNow);
+
+        void CrashNow()
+        {
+            if (!hasCrashed)
+                node.Crash(end - world.Agenda.Now, losesPower);
+            hasCrashed = true;
+        }
+    }
+
+    private void Blackout()
+    {
+        foreach (var node in world.Nodes)
+            node.Crash(_dice.Between(TimeSpan.Zero, fault.Duration), SurvivesPowerLoss);
+    }
+
+    private void Restart()
+    {
+        var node = AnyNode();
+        world.Note($"the operator restarts {node.Id}");
+        node.Restart();
+    }
+
+    private void Pause()
+    {
+        var node = AnyNode();
+        if (_dice.Chance(300) && node.Node is { } running)
+        {
+            running.Pause();
+            Begin($"the operator pauses {node.Id}", running.Resume);
+        }
+        else
+        {
+            node.Process?.PausedUntil = world.Agenda.Now + fault.Duration;
+            Begin($"the process of {node.Id} is frozen", () => { });
+        }
+    }
+
+    private void Stall()
+    {
+        var (node, delay) = (AnyNode(), TimeSpan.FromMilliseconds(_dice.Pick([20, 100, 800])));
+        var (machine, drive) = (node.Machine, node.Drive);
+        if (_dice.Chance(400))
+        {
+            machine.ExecutorDelay = delay;
+            Begin($"the executor of {node.Id} takes up to {delay.TotalMilliseconds} ms", () => machine.ExecutorDelay = TimeSpan.Zero);
+            return;
+        }
+
+        machine.DiskDelay = delay;
+        drive.Backlog = _dice.Pick([0, 0.5, 0.9]);
+        Begin($"the disk of {node.Id} takes up to {delay.TotalMilliseconds} ms", () =>
+        {
+            machine.DiskDelay = Machine.UsualDiskDelay;
+            drive.Backlog = 0;
+        });
+    }
+
+    private void FailDisk()
+    {
+        var node = AnyNode();
+        var drive = node.Drive;
+        if (_dice.Chance(500))
+        {
+            drive.IsFull = true;
+            Begin($"the disk of {node.Id} is full", () => drive.IsFull = false);
+            return;
+        }
+
+        drive.Before(_dice.Below(20), () => throw drive.Fail("input/output error"));
+        Begin($"one write of {node.Id} fails", drive.Disarm);
+    }
+
+    private void Corrupt()
+    {
+        if (!ToleratesVictim)
+            return;
+        var drive = Victim.Drive;
+        var databases = drive.State.Names.Where(_ => _dice.Chance(700)).ToList();
+        var snapshots = drive.Snapshots.All.Where(_ => _dice.Chance(700)).ToList();
+        drive.DamagedDatabases.UnionWith(databases);
+        drive.DamagedSnapshots.UnionWith(snapshots.Select(snapshot => snapshot.Manifest.Digest));
+        world.Note($"{snapshots.Count} snapshots and these databases of {Victim.Id} are damaged: {string.Join(", ", databases)}");
+        if (_dice.Chance(600))
+            Victim.Crash(fault.Duration, losesPower: false);
+    }
+
+    private void Restore()
+    {
+        if (!ToleratesVictim)
+            return;
+        var isEmpty = _dice.Chance(500);
+        var backup = isEmpty ? new Drive(world.Genesis.ChainId) : Victim.Drive.BackUp();
+        world.Agenda.Schedule(fault.Duration * 0.8, () =>
+        {
+            Victim.Crash(fault.Duration * 0.2, losesPower: false);
+            world.Note($"{Victim.Id} gets {(isEmpty ? "an empty disk" : "its backup")}");
+            Victim.Drive = backup;
+        });
+    }
+
+    /// <summary>The offsets stay within the chain's tolerance. With this kind of fault, the clocks also run at different rates.</summary>
+    private void SetClock()
+    {
+        var (node, offset) = (AnyNode(), TimeSpan.FromMilliseconds(_dice.Between(-4000, 4000)));
+        node.Machine.ClockOffset = offset;
+        world.Note($"the clock of {node.Id} is set by {offset.TotalMilliseconds} ms");
+    }
+
+    private void Misbehave()
+    {
+        if (!ToleratesByzantine)
+            return;
+        Victim.IsByzantine = true;
+        Victim.Behaviour = _dice.Pick(Behaviours.WithoutDelays);
+        world.Note($"{Victim.Id} is Byzantine: {Victim.Behaviour}");
+    }
+
+    private void Lie()
+    {
+        if (!ToleratesByzantine)
+            return;
+        var liar = Victim;
+        liar.IsByzantine = true;
+        world.Note($"{liar.Id} lies to clients, and to peers that catch up");
+        world.Network.Connected += (near, far, port) =>
+        {
+            if (far.Owner.Machine == liar.Machine && port == Operator.AddressOf(0).Ports.Client)
+                ClientLiar.Intercept(near, far, liar.Keys[0], world.Genesis.ChainId, _dice.Fork());
+        };
+        world.PeerTraffic.Rules.Add(message =>
+        {
+            // The payload is at the end of the frame, apart from a short trailer.
+            if (message.From == liar.Machine && SyncResponses.Contains(message.Manifest) && message.PayloadBytes > 200 && _dice.Chance(500))
+                message.Frame[^_dice.Between(40, message.PayloadBytes - 100)] ^= 1;
+            return false;
+        });
+    }
+
+    /// <summary>A Byzantine member announces that it has moved to the address of another one.</summary>
+    private void ClaimAddress()
+    {
+        var other = world.Nodes[(world.Plan.Victim + 1 + _dice.Below(world.Plan.Replicas)) % world.Plan.Replicas];
+        if (!ToleratesByzantine || other == Victim)
+            return;
+        Victim.IsByzantine = true;
+        world.Note($"{Victim.Id} claims the address of {other.Id}");
+        var process = world.NewProcess("mover");
+        var address = Operator.AddressOf(other.Id.Index);
+        var notice = AddressNotice.Create(Victim.Keys[0], world.Genesis.ChainId, address, process.Time.GetUtcNow());
+        world.Launch(process, () => HotStuffClient.ExchangeAddressesAsync(world.OptionsOf(process), [notice], TimeSpan.FromSeconds(2)));
+    }
+
+    private void Attack()
+    {
+        if (world.Plan.Limits.SignedCommands)
+            HostileClient.Start(world, _dice);
+    }
+
+    private void StallReader()
+    {
+        if (world.Workload.Processes.Count == 0)
+            return;
+        var client = _dice.Pick(world.Workload.Processes);
+        client.PausedUntil = world.Agenda.Now + fault.Duration;
+        Begin($"{client.Machine.Name} is frozen, and reads nothing", () => { });
+    }
+
+    private void Reconfigure() => world.Operator.Reconfigure(_dice);
+
+    private void Upgrade()
+    {
+        if (world.Workload.HasVersion2)
+            world.Operator.Upgrade(_dice);
+    }
+
+    private void Salvage() => world.Operator.Salvage();
+}

@@ -1,0 +1,124 @@
+using HotStuff.Cluster;
+using HotStuff.Storage;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>A fault of a run. It draws its details from <paramref name="Seed"/> when it begins.</summary>
+internal sealed record PlannedFault(string Kind, TimeSpan From, TimeSpan Duration, ulong Seed);
+
+/// <summary>The chain, settings, network and faults that a seed chooses. Limits are small, so that a short run reaches them.</summary>
+internal sealed record NodePlan
+{
+    private static readonly NodeSettings Defaults = NodeSettings.From(NodeConfiguration.Reference);
+
+    public required string Protocol { get; init; }
+
+    public required int Replicas { get; init; }
+
+    public required ProtocolLimits Limits { get; init; }
+
+    /// <summary>Whether the state machine is a typed one, and not the key-value store.</summary>
+    public required bool IsTyped { get; init; }
+
+    public required bool HasAuthorities { get; init; }
+
+    public required Durability Durability { get; init; }
+
+    /// <summary>Bit mask of the replicas that keep their state on disk.</summary>
+    public required int OnDisk { get; init; }
+
+    public required long SpreadAbove { get; init; }
+
+    public required TimeSpan Latency { get; init; }
+
+    /// <summary>Bytes per second of each machine's uplink.</summary>
+    public required long Bandwidth { get; init; }
+
+    /// <summary>The bytes that a connection buffers.</summary>
+    public required int Window { get; init; }
+
+    public required int Clients { get; init; }
+
+    /// <summary>The longest pause of a client between two requests.</summary>
+    public required TimeSpan Think { get; init; }
+
+    /// <summary>The replica that may be Byzantine or lose its disk. Faults of that sort hit no other, so they stay within f.</summary>
+    public required int Victim { get; init; }
+
+    /// <summary>When the last temporary fault has ended. Byzantine replicas and clients go on.</summary>
+    public required TimeSpan Healed { get; init; }
+
+    public required IReadOnlyList<PlannedFault> Faults { get; init; }
+
+    public static NodePlan Draw(Dice dice, NodeSpec spec)
+    {
+        var isTyped = spec.Service is not null || dice.Chance(650);
+        var isSigned = isTyped || dice.Chance(850);
+        var healed = TimeSpan.FromSeconds(dice.Chance(100) ? dice.Between(15, 45) : dice.Between(2, 6));
+        var limits = new ProtocolLimits
+        {
+            SignedCommands = isSigned,
+            BatchDigests = isSigned && dice.Chance(850),
+            TypedFormat = !isTyped ? 1 : spec.Service?.TypedFormat ?? (dice.Chance(750) ? 2 : 1),
+            SnapshotBlocks = dice.Pick([16, 16, 24, 64]),
+            MaxSessions = dice.Pick([24, 64]),
+        };
+        // A user's commands and results have the sizes that the default limits allow.
+        if (spec.Service is null)
+            limits = limits with { MaxBlockBytes = dice.Pick([8192, 65536]), MaxCommandBytes = 4096, ClientWindow = dice.Pick([16, 256]) };
+        return new NodePlan
+        {
+            Protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names]),
+            Replicas = spec.Replicas,
+            Limits = limits with { PagedCheckpoints = isSigned && dice.Chance(500) },
+            IsTyped = isTyped,
+            HasAuthorities = isSigned && spec.Service is null && dice.Chance(250),
+            Durability = dice.Chance(850) ? Durability.Fsync : Durability.Os,
+            OnDisk = dice.Chance(300) ? 0 : (int)dice.Next(),
+            SpreadAbove = dice.Pick([0, 1024, 1024, Defaults.SpreadAbove]),
+            Latency = TimeSpan.FromMicroseconds(dice.Pick([100, 1000, 5000, 25_000])),
+            Bandwidth = dice.Pick([2_000_000, 100_000_000]),
+            Window = dice.Pick([4096, 65536, 1 << 20]),
+            Clients = dice.Between(2, 3),
+            Think = healed / dice.Pick([3, 5, 8]),
+            Victim = dice.Below(spec.Replicas),
+            Healed = healed,
+            Faults = DrawFaults(dice, [.. NodeFaults.Names.Where(spec.Faults.Contains)], healed),
+        };
+    }
+
+    public NodeSettings SettingsOf(ReplicaId replica) => Defaults with
+    {
+        Durability = Durability,
+        State = new StateSettings(IsOnDisk: ((OnDisk >> (replica.Index % 32)) & 1) != 0) { BatchCommands = 100 },
+        SpreadAbove = SpreadAbove,
+        Tls = TlsMode.Off,
+        Ops = Defaults.Ops with { Enabled = false },
+        Bounds = Defaults.Bounds with { MempoolCommands = 2000 },
+        Gateway = Defaults.Gateway with { MaxConnections = 24, MaxPendingCommands = 400 },
+        RecordsMetrics = false,
+    };
+
+    public override string ToString() =>
+        $"{Replicas} replicas, {Protocol}, {(IsTyped ? $"typed format {Limits.TypedFormat}" : "key-value store")}, "
+        + $"{(Limits.SignedCommands ? "signed" : "unsigned")} commands, {(HasAuthorities ? "with" : "no")} authorities, "
+        + $"{(Limits.PagedCheckpoints ? "incremental" : "full")} snapshots every {Limits.SnapshotBlocks} blocks, "
+        + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
+        + $"{Latency.TotalMicroseconds} us one way, faults end at {Healed.TotalSeconds} s";
+
+    // A run has only a few kinds of faults, some of them repeated. With all kinds at once, little would ever be committed.
+    private static List<PlannedFault> DrawFaults(Dice dice, string[] kinds, TimeSpan healed)
+    {
+        var faults = new List<PlannedFault>();
+        foreach (var kind in dice.Some(Math.Min(kinds.Length, dice.Between(2, 7)), kinds.Length).Select(index => kinds[index]))
+        {
+            for (var times = NodeFaults.MayRepeat(kind) ? dice.Between(1, 3) : 1; times > 0; times--)
+            {
+                var from = dice.Between(TimeSpan.Zero, healed * 0.9);
+                faults.Add(new PlannedFault(kind, from, dice.Between(TimeSpan.Zero, healed - from), dice.Next()));
+            }
+        }
+
+        return faults;
+    }
+}

@@ -1,0 +1,56 @@
+namespace HotStuff.NodeSimulation;
+
+/// <summary>What all seeds of a search have in common. The seed decides the rest.</summary>
+internal sealed record NodeSpec
+{
+    /// <summary>The protocol variant; null lets the seed choose.</summary>
+    public string? Protocol { get; init; }
+
+    public int Replicas { get; init; } = 4;
+
+    /// <summary>The kinds of faults that a seed may choose from.</summary>
+    public IReadOnlyCollection<string> Faults { get; init; } = NodeFaults.Names;
+
+    /// <summary>A user's service; null lets the seed choose between the built-in ledger and the key-value store.</summary>
+    public UserService? Service { get; init; }
+}
+
+/// <summary>The outcome of one seed.</summary>
+/// <param name="Seed">The seed.</param>
+/// <param name="Violation">The first check that failed; null if all held.</param>
+/// <param name="Trace">The plan, and what happened, one line each. Without tracing it leaves out logs and single requests.</param>
+/// <param name="Fingerprint">A hash of all events, which is equal in every run of the seed.</param>
+/// <param name="Duration">The virtual time of the run.</param>
+/// <param name="Counts">How often each rare path was reached, and other totals, by name.</param>
+internal sealed record NodeRun(
+    long Seed,
+    NodeViolation? Violation,
+    IReadOnlyList<string> Trace,
+    ulong Fingerprint,
+    TimeSpan Duration,
+    IReadOnlyDictionary<string, long> Counts);
+
+/// <summary>A failed check. <paramref name="Check"/> is one of <see cref="Checks"/>.</summary>
+internal sealed record NodeViolation(string Check, string What, TimeSpan At, Exception? Cause)
+{
+    public override string ToString() => $"{Check}: {What}";
+}
+
+/// <summary>The names of the checks, which docs/testing.md explains.</summary>
+internal static class Checks
+{
+    public const string OneChain = nameof(OneChain);
+    public const string EqualStates = nameof(EqualStates);
+    public const string NoFalseEvidence = nameof(NoFalseEvidence);
+    public const string NeverStops = nameof(NeverStops);
+    public const string Recovers = nameof(Recovers);
+    public const string Linearizable = nameof(Linearizable);
+    public const string MayHaveRun = nameof(MayHaveRun);
+    public const string RunsOnce = nameof(RunsOnce);
+    public const string TimerFiresOnce = nameof(TimerFiresOnce);
+    public const string ChangesInOrder = nameof(ChangesInOrder);
+    public const string ProofsAreTrue = nameof(ProofsAreTrue);
+    public const string Bounded = nameof(Bounded);
+    public const string Invariant = nameof(Invariant);
+    public const string Replayable = nameof(Replayable);
+}

@@ -1,0 +1,105 @@
+using Xunit.Abstractions;
+
+namespace HotStuff.Mutations.Tests;
+
+/// <summary>Faults that the code around the protocol once had. Seeds of whole nodes must find each of them again.</summary>
+[Trait("Run", "long")]
+public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
+{
+    private const string Journal = "src/HotStuff.Typed/Changes/Journal.cs";
+    private const string Running = "src/HotStuff.Typed/Machine/TypedStateMachine.Running.cs";
+
+    internal static readonly Mutant[] Mutants =
+    [
+        new(
+            "one replica's claim decides the chain's height",
+            "src/HotStuff.Client/ChainStatus.cs",
+            ".Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis)",
+            ".FirstOrDefault(Height.Genesis)",
+            ["nodes: liars,reconfigure"],
+            ["Recovers"]),
+        new(
+            "one replica vetoes epochs by claiming data format 1",
+            "src/HotStuff.Client/HotStuffClient.cs",
+            "WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands",
+            "WithoutEpochs = options.Genesis is null",
+            ["nodes: liars,reconfigure"],
+            ["Recovers"]),
+        new(
+            "a watch above the chain's height is not told",
+            "src/HotStuff.Client/KeyValueWatch.cs",
+            "await RequireReachedAsync(cancellation);",
+            "await Task.CompletedTask;",
+            ["nodes: none"],
+            ["Recovers"]),
+        new(
+            "a member may move to the address of another",
+            "src/HotStuff.Configuration/Addresses/AddressBook.cs",
+            "return isTaken ? validator : moved;",
+            "return moved;",
+            ["nodes: moves"],
+            ["Recovers"]),
+        new(
+            "a subscriber above the chain's last change is not told",
+            Journal,
+            "if (request.After > clock.LastChange) return AnswerKind.NoSuchChange;",
+            "",
+            ["nodes: none"],
+            ["Recovers"]),
+        new(
+            "a subscriber of another history is not told",
+            Journal,
+            "if (history == 0) return null;",
+            "if (history == 0 || request.After > 0) return null;",
+            ["nodes: none"],
+            ["ChangesInOrder"]),
+        new(
+            "subscribers do not learn of a new version",
+            Running,
+            "if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))",
+            "if (_clock.Version < 0)",
+            ["nodes: upgrade"],
+            ["ChangesInOrder"]),
+        new(
+            "responses to garbage are stored",
+            Running,
+            "is AnswerKind.NotUnderstood or AnswerKind.Denied",
+            "is AnswerKind.Denied",
+            ["nodes: clients"],
+            ["Bounded"]),
+        new(
+            "a client may run the command of a timer",
+            Running,
+            "RulesVersion >= handler.TimerOnlySince",
+            "RulesVersion < 0",
+            ["nodes: none"],
+            ["TimerFiresOnce"]),
+        new(
+            "a timer cannot be due at the end of time",
+            "src/HotStuff.Typed/TypedStateMachine.cs",
+            "AddTimer(at < latest ? at : latest, command)",
+            "AddTimer(at, command)",
+            ["nodes: none"],
+            ["Linearizable"]),
+        new(
+            "a client with little patience does not learn the chain's time",
+            "src/HotStuff.Typed/Sending/Submitter.cs",
+            "if (answer is not [(byte)AnswerKind.TooLate or (byte)AnswerKind.OutOfTime, .. { Length: 8 } bytes])",
+            "if (answer is not [(byte)AnswerKind.OutOfTime, .. { Length: 8 } bytes])",
+            ["nodes: clock"],
+            ["Recovers"]),
+        new(
+            "writes that change nothing count as a divergence",
+            "src/HotStuff.StateMachine/Stored/CommandStore.cs",
+            "if (change.IsRemoval ? !existed : existed && before.SequenceEqual(change.Value)) continue;",
+            "",
+            ["nodes: upgrade"],
+            ["NeverStops"]),
+    ];
+
+    public static TheoryData<string> Names => NamesOf(Mutants);
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void Every_mutant_is_found(string mutant) => Find(mutant);
+}

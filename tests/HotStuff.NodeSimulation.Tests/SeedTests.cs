@@ -1,0 +1,70 @@
+using System.Globalization;
+
+namespace HotStuff.NodeSimulation.Tests;
+
+public sealed class SeedTests
+{
+    /// <summary>For each rare path, the faults that lead to it soonest.</summary>
+    private static readonly Dictionary<string, string> FaultsFor = new(StringComparer.Ordinal)
+    {
+        ["BlocksFetched"] = "crash",
+        ["SnapshotFetched"] = "restore",
+        ["PagesFetched"] = "restore",
+        ["MissingStateFetched"] = "corruption",
+        ["SnapshotRestored"] = "crash",
+        ["StateResumed"] = "crash",
+        ["DamagedStateDistrusted"] = "corruption",
+        ["SnapshotAbandoned"] = "stall",
+        ["ExecutionPaused"] = "stall",
+        ["LaneRepaired"] = "loss",
+        ["OldRecordDetected"] = "restore",
+        ["EpochJoinedAtCheckpoint"] = "reconfigure,restore",
+        ["SessionExpired"] = "clients",
+        ["SlowReaderDisconnected"] = "clients",
+    };
+
+    [Fact]
+    public void A_seed_gives_the_same_run_twice_whether_it_is_traced_or_not()
+    {
+        var (plain, traced) = (NodeWorld.Run(1, new NodeSpec()), NodeWorld.Run(1, new NodeSpec(), isTraced: true));
+
+        Assert.Null(plain.Violation);
+        Assert.True(plain.Counts["blocks"] > 0);
+        Assert.Equal(plain.Fingerprint, traced.Fingerprint);
+        Assert.Equal(plain.Counts, traced.Counts);
+    }
+
+    /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
+    [Fact]
+    [Trait("Run", "long")]
+    public void Seeds_with_all_faults_hold()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("NODE_SEEDS") ?? "20", CultureInfo.InvariantCulture);
+        var seeds = new NodeSeeds(new NodeSpec(), 1, count);
+
+        seeds.Run(CancellationToken.None);
+
+        Assert.Empty(seeds.Failed.Select(run => $"seed {run.Seed}: {run.Violation}"));
+        Assert.Equal(count, seeds.Done);
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public void Every_rare_path_is_reached()
+    {
+        var reached = new HashSet<string>(StringComparer.Ordinal);
+        var lastSeeds = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var path in NodeSeeds.RarePaths)
+        {
+            var faults = FaultsFor[path];
+            while (!reached.Contains(path))
+            {
+                var seed = lastSeeds[faults] = lastSeeds.GetValueOrDefault(faults) + 1;
+                Assert.True(seed <= 300, $"no seed with {faults} reaches {path}");
+                var run = NodeWorld.Run(seed, new NodeSpec { Faults = faults.Split(',') });
+                Assert.True(run.Violation is null, $"seed {seed} with {faults}: {run.Violation}");
+                reached.UnionWith(run.Counts.Keys);
+            }
+        }
+    }
+}
