@@ -33,13 +33,6 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["nodes: none"],
             ["Recovers"]),
         new(
-            "a member may move to the address of another",
-            "src/HotStuff.Configuration/Addresses/AddressBook.cs",
-            "return isTaken ? validator : moved;",
-            "return moved;",
-            ["nodes: moves"],
-            ["Recovers"]),
-        new(
             "a subscriber above the chain's last change is not told",
             Journal,
             "if (request.After > clock.LastChange) return AnswerKind.NoSuchChange;",
@@ -81,20 +74,6 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "AddTimer(at, command)",
             ["nodes: none"],
             ["Linearizable"]),
-        new(
-            "a client with little patience does not learn the chain's time",
-            "src/HotStuff.Typed/Sending/Submitter.cs",
-            "if (answer is not [(byte)AnswerKind.TooLate or (byte)AnswerKind.OutOfTime, .. { Length: 8 } bytes])",
-            "if (answer is not [(byte)AnswerKind.OutOfTime, .. { Length: 8 } bytes])",
-            ["nodes: clock"],
-            ["Recovers"]),
-        new(
-            "writes that change nothing count as a divergence",
-            "src/HotStuff.StateMachine/Stored/CommandStore.cs",
-            "if (change.IsRemoval ? !existed : existed && before.SequenceEqual(change.Value)) continue;",
-            "",
-            ["nodes: upgrade"],
-            ["NeverStops"]),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

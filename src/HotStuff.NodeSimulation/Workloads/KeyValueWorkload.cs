@@ -167,7 +167,10 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
             var watch = new KeyValueWatch(client.Raw, Bytes("key-"), new Height(1_000_000));
             // During an outage the watch cannot tell yet.
             while (await watch.NextAsync(CancellationToken.None) is not null)
+            {
+                await client.Process.Delay(TimeSpan.FromSeconds(1));
                 await client.Raw.ReadAsync(KeyValueCommand.Noop([]));
+            }
         }
         catch (OtherHistoryException)
         {

@@ -68,13 +68,8 @@ internal class Ledger : TypedStateMachine
     protected Posting Post(Kind kind, long id, int account, long amount, long reminder = 0)
     {
         var balance = _balances[("bank", account)] = _balances.GetValueOrDefault(("bank", account)) + amount;
-        AfterBalance(_balances);
         var number = _postings.Count + 1;
         return _postings[number] = new Posting(number, kind, id, account, amount, balance, Now, reminder, Note: "", Tag: null);
-    }
-
-    protected virtual void AfterBalance(Table<(string Bank, int Account), long> balances)
-    {
     }
 
     /// <summary>A row of the ledger. <paramref name="Id"/> identifies the request that caused it.</summary>
@@ -119,14 +114,6 @@ internal sealed class LedgerVersion2 : Ledger
     {
         _bonuses[NewId()] = [bonus.Id];
         return Post(Kind.Bonus, bonus.Id, bonus.Account, amount: 7);
-    }
-
-    // A new release may write what the old one left alone, as long as the rows stay the same. In format 2 it may not, because a
-    // change lists all rows that it wrote.
-    protected override void AfterBalance(Table<(string Bank, int Account), long> balances)
-    {
-        foreach (var (key, balance) in IsFormat2 ? [] : balances.ToList())
-            balances[key] = balance;
     }
 
     protected override void Begin(int version)

@@ -11,6 +11,9 @@ internal sealed record NodeSpec
     /// <summary>The kinds of faults that a seed may choose from.</summary>
     public IReadOnlyCollection<string> Faults { get; init; } = NodeFaults.Names;
 
+    /// <summary>The virtual time after the last fault by which a run must be over.</summary>
+    public TimeSpan RecoveryBound { get; init; } = TimeSpan.FromSeconds(120);
+
     /// <summary>A user's service; null lets the seed choose between the built-in ledger and the key-value store.</summary>
     public UserService? Service { get; init; }
 }

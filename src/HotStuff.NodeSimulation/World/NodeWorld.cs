@@ -10,9 +10,6 @@ namespace HotStuff.NodeSimulation;
 /// </summary>
 internal sealed class NodeWorld
 {
-    /// <summary>The virtual time after the last fault by which the run must be over.</summary>
-    public static readonly TimeSpan RecoveryBound = TimeSpan.FromSeconds(120);
-
     // A run takes some tens of thousands of events. Far more mean that work multiplies without time passing.
     private const long MaxEvents = 20_000_000;
 
@@ -23,6 +20,7 @@ internal sealed class NodeWorld
     private readonly List<(string What, Task Done)> _awaited = [];
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
     private readonly Dice _dice;
+    private readonly TimeSpan _recoveryBound;
     private NodeViolation? _violation;
     private string _waitingFor = "the faults to end";
     private int _machines;
@@ -30,6 +28,7 @@ internal sealed class NodeWorld
     private NodeWorld(long seed, NodeSpec spec, bool isTraced)
     {
         _dice = new Dice((ulong)seed);
+        _recoveryBound = spec.RecoveryBound;
         IsTraced = isTraced;
         Plan = NodePlan.Draw(_dice.Fork(), spec);
         Network = new SimulatedNetwork(Agenda, Plan, _dice.Fork());
@@ -152,7 +151,7 @@ internal sealed class NodeWorld
     {
         try
         {
-            if (!Agenda.RunNext(until: Plan.Healed + RecoveryBound) || Agenda.Events > MaxEvents)
+            if (!Agenda.RunNext(until: Plan.Healed + _recoveryBound) || Agenda.Events > MaxEvents)
                 Fail(Checks.Recovers, $"{(Agenda.Now - Plan.Healed).TotalSeconds:0} s after the faults, still waiting for {_waitingFor}");
         }
         catch (Exception exception)
