@@ -39,6 +39,8 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
 
     int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
 
+    bool IKnownEpochs.HasSignedCommands => _connection.Epochs.Latest.Limits.Format.HasSignedCommands;
+
     int IKnownEpochs.MaxCommandBytesEver
     {
         get

@@ -8,4 +8,7 @@ internal interface IKnownEpochs
 
     /// <summary>The typed format of the latest known epoch. The chain's may already be higher.</summary>
     int TypedFormat { get; }
+
+    /// <summary>Whether clients sign their commands. Only then may a replica be Byzantine, and does a query wait for a height.</summary>
+    bool HasSignedCommands { get; }
 }

@@ -76,6 +76,8 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         }
     }
 
+    bool IKnownEpochs.HasSignedCommands => true;
+
     int IKnownEpochs.MaxCommandBytesEver => _chain.Limits.MaxCommandBytes;
 
     internal TimeProvider Clock => _chain.Clock;

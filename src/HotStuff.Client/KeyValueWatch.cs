@@ -16,6 +16,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
     private bool _hasMore;
     private bool _hasBegun;
+    private bool _mayBeAhead;
 
     public KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
         : this(client, prefix, new WatchPosition(ChangePlace.EndOf(after), History: 0))
@@ -46,7 +47,8 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
             if (KeyValueChanges.TryReadPage(answer.Span) is { } page)
             {
                 // The poller starts at the genesis height, also after an outage.
-                if (_poller.UpTo == Height.Genesis && _poller.Reached?.Number < Place.Height)
+                _mayBeAhead = (_mayBeAhead || _poller.UpTo == Height.Genesis) && _poller.Reached?.Number < Place.Height;
+                if (_mayBeAhead)
                     await RequireReachedAsync(cancellation);
                 Advance(page);
                 return page.Changes;
@@ -93,17 +95,21 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         {
             // The replicas that responded may only be behind. Those that have executed a new command are not.
             var now = await NowAsync(client, prefix, cancellation);
-            // On chains with unsigned commands, even that height may come from replicas that are behind.
-            if (now.Number < Place.Height
-                && !(await client.StatusAsync(includeDigest: false, StatusBound, cancellation))
-                    .Any(status => status?.Executed.Number >= Place.Height))
-            {
+            if (now.Number < Place.Height && !await MayBeOutdatedAsync(cancellation))
                 throw new OtherHistoryException($"the chain is at height {now.Number}, and has not reached {Place.Height}");
-            }
+            _mayBeAhead = false;
         }
         catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable)
         {
-            // The check is repeated after the outage.
+            // The next page repeats the check.
         }
     }
+
+    /// <summary>
+    /// On chains with unsigned commands, even the height after a new command may come from replicas that are behind, so any replica's
+    /// status counts. Elsewhere it must not, or one liar could hide a restore.
+    /// </summary>
+    private async Task<bool> MayBeOutdatedAsync(CancellationToken cancellation) => client is not IKnownEpochs { HasSignedCommands: true }
+        && (await client.StatusAsync(includeDigest: false, StatusBound, cancellation))
+            .Any(status => status?.Executed.Number >= Place.Height);
 }

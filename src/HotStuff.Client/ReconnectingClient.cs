@@ -20,6 +20,8 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
 
     public int MaxCommandBytesEver => (_client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue;
 
+    public bool HasSignedCommands => options.Genesis.Limits.Format.HasSignedCommands;
+
     public int TypedFormat => (_client as IKnownEpochs)?.TypedFormat ?? options.Genesis.Limits.TypedFormat;
 
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>

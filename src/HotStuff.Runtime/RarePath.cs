@@ -4,6 +4,7 @@ namespace HotStuff;
 internal enum RarePath
 {
     BlocksFetched,
+    RangesFetched,
     SnapshotFetched,
     PagesFetched,
     MissingStateFetched,

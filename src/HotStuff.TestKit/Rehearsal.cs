@@ -18,7 +18,7 @@ public static class Rehearsal
             var (first, second) = (Path.Combine(folder.FullName, "old"), Path.Combine(folder.FullName, "new"));
             new RehearsalPlan(genesisFile, dataDirectory, first).Run(old);
             new RehearsalPlan(genesisFile, dataDirectory, second).Run(next);
-            var (isSame, verdict) = Transcript.Compare(first, second);
+            var (isSame, verdict) = Transcript.Compare(File.ReadLines(first), File.ReadLines(second));
             return isSame ? verdict : throw new TestKitException(verdict);
         }
         finally

@@ -33,6 +33,13 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["nodes: none"],
             ["Recovers"]),
         new(
+            "one replica's claim hides from a watch that it is above the chain's height",
+            "src/HotStuff.Client/KeyValueWatch.cs",
+            "client is not IKnownEpochs { HasSignedCommands: true }",
+            "client is not null",
+            ["nodes: liars,reconfigure"],
+            ["Recovers"]),
+        new(
             "a subscriber above the chain's last change is not told",
             Journal,
             "if (request.After > clock.LastChange) return AnswerKind.NoSuchChange;",

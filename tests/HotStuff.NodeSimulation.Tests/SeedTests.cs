@@ -8,6 +8,7 @@ public sealed class SeedTests
     private static readonly Dictionary<string, string> FaultsFor = new(StringComparer.Ordinal)
     {
         ["BlocksFetched"] = "crash",
+        ["RangesFetched"] = "absence",
         ["SnapshotFetched"] = "restore",
         ["PagesFetched"] = "restore",
         ["MissingStateFetched"] = "corruption",

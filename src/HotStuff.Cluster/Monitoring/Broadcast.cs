@@ -66,8 +66,12 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
 
         try
         {
-            await foreach (var item in watcher.Reader.ReadAllAsync(cancellation))
-                yield return item;
+            // ReadAllAsync would continue on the thread pool, and so leave a simulation.
+            while (await watcher.Reader.WaitToReadAsync(cancellation))
+            {
+                while (watcher.Reader.TryRead(out var item))
+                    yield return item;
+            }
         }
         finally
         {

@@ -37,7 +37,8 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             throw new StoreException($"{DataDirectory} is not a replica's data directory") { IsWrongDirectory = true };
         using var store = ReplicaStores.Open(DataDirectory, Durability.Os, genesis.ChainId, genesis.Limits);
         var epochs = new KnownEpochs(genesis, store.Handovers);
-        using var transcript = new Transcript(TranscriptFile, machine);
+        using var lines = new StreamWriter(TranscriptFile);
+        var transcript = new Transcript(lines, machine);
         var state = new ReplicatedState(transcript.Machine, genesis.Limits, genesis.ChainId, new ClientKeys().Verify)
         {
             VersionIn = epoch => epochs.Chain.Find(epoch)?.StateMachineVersion ?? 1,

@@ -5,24 +5,25 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A file that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the
+/// A text that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the
 /// command, the result, the result's digest, the first changed entries, and the digest of all changes.
 /// </summary>
-internal sealed class Transcript : IDisposable
+internal sealed class Transcript
 {
     private const string Start = "start";
     private const string Finish = "end";
     private const string Failure = "failure";
 
-    private readonly StreamWriter _lines;
+    private readonly TextWriter _lines;
     private readonly IStateMachine _machine;
     private readonly ArrayBufferWriter<byte> _result = new();
     private EntryDifference? _difference;
     private string _running = "the start\tthe snapshot";
 
-    public Transcript(string path, IStateMachine machine)
+    public Transcript(TextWriter lines, IStateMachine machine)
     {
-        (_lines, _machine) = (new StreamWriter(path), machine);
+        _lines = lines;
+        _machine = machine;
         Machine = machine is IStoredMachine stored ? new StoredRecorder(this, stored) : new Recorder(this);
     }
 
@@ -30,10 +31,10 @@ internal sealed class Transcript : IDisposable
     public IStateMachine Machine { get; }
 
     /// <summary>Compares two transcripts. The verdict is one line.</summary>
-    public static (bool IsSame, string Verdict) Compare(string oldFile, string newFile)
+    public static (bool IsSame, string Verdict) Compare(IEnumerable<string> oldLines, IEnumerable<string> newLines)
     {
         var (commands, strange, start) = (0L, 0L, "");
-        foreach (var (old, next) in File.ReadLines(oldFile).Zip(File.ReadLines(newFile), (a, b) => (a.Split('\t'), b.Split('\t'))))
+        foreach (var (old, next) in oldLines.Zip(newLines, (a, b) => (a.Split('\t'), b.Split('\t'))))
         {
             switch (old, next)
             {
@@ -81,8 +82,6 @@ internal sealed class Transcript : IDisposable
 
     public void Fail(Exception exception) =>
         _lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
-
-    public void Dispose() => _lines.Dispose();
 
     private void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {

@@ -108,6 +108,8 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
         switch (effect)
         {
             case SyncEffect.Send send:
+                if (send.Request is SyncRequest.Range)
+                    _runtime.Reached(RarePath.RangesFetched);
                 if (_peers.Find(send.To) is { } link)
                     link.Target.Tell(SyncFrames.Encode(send.Request, link.Own, _setup.Self), ActorRefs.NoSender);
                 break;

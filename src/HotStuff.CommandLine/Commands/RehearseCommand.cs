@@ -45,7 +45,7 @@ internal sealed class RehearseCommand : HostCommand
             var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, Path.Combine(folder.FullName, name)));
             foreach (var (program, plan) in programs.Zip(plans))
                 await RunAsync(Path.GetFullPath(program), plan, folder.FullName, cancellationToken);
-            var (isSame, verdict) = Transcript.Compare(plans[0].TranscriptFile, plans[1].TranscriptFile);
+            var (isSame, verdict) = Transcript.Compare(File.ReadLines(plans[0].TranscriptFile), File.ReadLines(plans[1].TranscriptFile));
             Console.Out.WriteLine(isSame ? verdict : throw new ProblemException(verdict));
             return ExitCode.Ok;
         }

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;
@@ -13,6 +14,8 @@ internal sealed class CommittedChain(NodeWorld world)
 
     /// <summary>The height of the last block with commands.</summary>
     private Height LastCommands { get; set; }
+
+    public Block? Find(Height height) => _blocks.GetValueOrDefault(height);
 
     public void Committed(SimulatedNode node, Block block)
     {
@@ -53,6 +56,23 @@ internal sealed class CommittedChain(NodeWorld world)
         {
             state.Execute(block);
             yield return state;
+        }
+    }
+
+    /// <summary>Rehearses an upgrade on all blocks, as <c>hotstuff rehearse</c> does. Both programs must do the same.</summary>
+    public void Rehearse(IStateMachine old, IStateMachine next)
+    {
+        if (Transcript.Compare(LinesOf(old), LinesOf(next)) is (false, var verdict))
+            world.Fail(Checks.EqualStates, $"the rehearsal fails: {verdict}");
+
+        string[] LinesOf(IStateMachine machine)
+        {
+            using var lines = new StringWriter();
+            var transcript = new Transcript(lines, machine);
+            transcript.Begin(Height.Genesis);
+            var state = Replay(transcript.Machine).Last();
+            transcript.End(state.Height, state.Digest());
+            return lines.ToString().Split(lines.NewLine);
         }
     }
 

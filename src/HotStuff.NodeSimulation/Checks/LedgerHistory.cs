@@ -42,7 +42,7 @@ internal sealed class LedgerHistory(NodeWorld world)
     {
         call.Refusal = refusal;
         Trace($"{call.Client} is refused {call.Id}: {refusal.Code}");
-        if (refusal.Kind is RefusalKind.Failed or RefusalKind.RequestReused)
+        if (refusal.Kind == RefusalKind.RequestReused || (refusal.Kind == RefusalKind.Failed && call.Command is not Overflow))
             world.Fail(Checks.Linearizable, $"{call.Client} was wrongly refused {call.Command}: {refusal.Message}");
     }
 
@@ -68,6 +68,10 @@ internal sealed class LedgerHistory(NodeWorld world)
     {
         foreach (var twice in postings.GroupBy(posting => posting.Id).Where(same => same.Count() > 1))
             world.Fail(twice.Key < 0 ? Checks.TimerFiresOnce : Checks.RunsOnce, $"request {twice.Key} ran {twice.Count()} times");
+        var codes = _calls.Where(call => postings.Exists(posting => posting.Id == call.Id)).DistinctBy(call => call.Id)
+            .Select(call => call.Command).OfType<Issue>().CountBy(issue => issue.Voucher.Code, StringComparer.Ordinal);
+        foreach (var (code, _) in codes.Where(code => code.Value > 1))
+            world.Fail(Checks.Linearizable, $"the unique index has accepted the code {code} twice");
         var byId = postings.DistinctBy(posting => posting.Id).ToDictionary(posting => posting.Id);
         foreach (var calls in _calls.GroupBy(call => call.Id))
             Verify([.. calls], byId.GetValueOrDefault(calls.Key), postings);

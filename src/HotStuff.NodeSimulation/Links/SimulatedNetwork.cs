@@ -28,6 +28,9 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
     /// <summary>The longest extra delay of a packet, as lost packets cause it.</summary>
     public TimeSpan Jitter { get; set; }
 
+    /// <summary>How far the wall clocks of all machines have jumped.</summary>
+    public TimeSpan Jump { get; set; }
+
     /// <summary>Called for each new connection with its two ends, the connecting one first, and the port.</summary>
     public Action<SimulatedStream, SimulatedStream, int> Connected { get; set; } = (_, _, _) => { };
 

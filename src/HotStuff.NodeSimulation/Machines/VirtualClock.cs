@@ -15,7 +15,7 @@ internal sealed class VirtualClock(SimulatedProcess process) : TimeProvider
 
     public override long GetTimestamp() => (Uptime + (Machine.Agenda.Now * Machine.ClockRate)).Ticks;
 
-    public override DateTimeOffset GetUtcNow() => Start + Machine.Agenda.Now + Machine.ClockOffset;
+    public override DateTimeOffset GetUtcNow() => Start + Machine.Agenda.Now + Machine.Network.Jump + Machine.ClockOffset;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -58,6 +58,12 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     public void Crash(TimeSpan pause, bool losesPower)
     {
         world.Note($"{Id} {(losesPower ? "loses its power" : "is down")} for {pause.TotalMilliseconds:0} ms");
+        world.Agenda.Schedule(pause, ShutDown(losesPower));
+    }
+
+    /// <summary>Kills the process, if there is one, and returns the action that lets the supervisor start it again.</summary>
+    public Action ShutDown(bool losesPower)
+    {
         machine.IsOff |= losesPower;
         Process?.Kill();
         Process = null;
@@ -65,11 +71,11 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         if (losesPower)
             Drive.LosePower(machine.Dice);
         _outages++;
-        world.Agenda.Schedule(pause, () =>
+        return () =>
         {
             _outages--;
             Start();
-        });
+        };
     }
 
     /// <summary>Stops the node as its operator would. The supervisor starts it again.</summary>
@@ -119,6 +125,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             Node = node;
             if (stateMachine is TypedStateMachine typed)
                 world.Launch(process, () => TickAsync(process, node, typed));
+            if (world.Plan.IsWatched && !IsByzantine)
+                world.Launch(process, new NodeWatcher(world, process, node).RunAsync);
             failure = (await node.WhenStopped).Failure;
         }
         catch (StoreException exception)

@@ -18,7 +18,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     private Height _lastWrite;
     private long _clock;
 
-    public override IStateMachine CreateMachine(int version) => new KeyValueStore();
+    public override IStateMachine CreateMachine(int version) => World.Plan.IsPlain ? new PlainStore() : new KeyValueStore();
 
     public override byte[] Garbage(byte[] junk, SimulatedProcess process) => junk.Length == 0 ? [0xee] : KeyValueCommand.Noop(junk);
 
@@ -55,16 +55,28 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
         VerifyWatch(values);
     }
 
+    public override (Func<Task> Allowed, Func<Task>[] Forbidden) RequestsOf(SimulatedClient tenant)
+    {
+        var (own, other) = (Bytes(Tenant.Scope), Bytes(Keys[1]));
+        byte[][] forbidden = [KeyValueCommand.Put(own, []), KeyValueCommand.Increment(own, 1), KeyValueCommand.Scan(own, [], limit: 1)];
+        return (
+            () => tenant.Raw.ReadAsync(KeyValueCommand.ScanPrefix(own, limit: 1)),
+            [
+                () => tenant.Raw.QueryAsync(KeyValueCommand.Get(other)),
+                .. forbidden.Select(command => (Func<Task>)(() => tenant.Raw.ReadAsync(command))),
+            ]);
+    }
+
     protected override async Task RequestAsync(SimulatedClient client)
     {
         var key = client.Dice.Below(Keys.Length);
-        switch (client.Dice.Below(10))
+        switch (client.Dice.Below(12))
         {
             case 0 or 1:
                 var answer = await client.Raw.QueryAsync(KeyValueCommand.Get(Bytes(Keys[key])));
                 _observed.Add(new Observation(Checks.Linearizable, key, ValueIn(answer.Result), answer.Height, IsExact: false));
                 break;
-            case 2 or 3 when World.Plan.Limits.SignedCommands:
+            case 2 or 3 when World.Plan.Limits.SignedCommands && !World.Plan.IsPlain:
                 await ProveAsync(client, key);
                 break;
             case 4:
@@ -74,7 +86,14 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
                 await WatchAheadAsync(client);
                 break;
             case 5:
-                await client.Raw.ReadAsync(KeyValueCommand.ScanPrefix(Bytes("key-"), limit: 4));
+                await ScanAsync(client);
+                break;
+            case 6:
+                await SubmitInvalidAsync(client);
+                break;
+            case 7:
+                using (var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(client.Dice.Below(30)), client.Process.Time))
+                    await SubmitAsync(client, NewCommand(client.Dice, key), patience.Token);
                 break;
             default:
                 await SubmitAsync(client, NewCommand(client.Dice, key));
@@ -112,12 +131,12 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     private void End(int operation, ReadOnlyMemory<byte> result) =>
         _history[operation] = _history[operation] with { Returned = ++_clock, Result = result.ToArray() };
 
-    private async Task SubmitAsync(SimulatedClient client, byte[] command)
+    private async Task SubmitAsync(SimulatedClient client, byte[] command, CancellationToken cancellation = default)
     {
         var operation = Begin(command);
         try
         {
-            if (await client.Raw.SubmitAsync(command) is { Status: CommandStatus.Executed } result)
+            if (await client.Raw.SubmitAsync(command, cancellation) is { Status: CommandStatus.Executed } result)
                 End(operation, result.Result);
         }
         catch (HotStuffClientException failure) when (!failure.MayHaveRun)
@@ -125,6 +144,42 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
             // If it did run, no order explains the later reads.
             _history[operation] = _history[operation] with { Command = KeyValueCommand.Get(Bytes("unused")) };
             throw;
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The command may still run.
+        }
+    }
+
+    private async Task ScanAsync(SimulatedClient client)
+    {
+        var (first, limit) = (client.Dice.Below(Keys.Length), client.Dice.Between(1, Keys.Length));
+        var answer = await client.Raw.ReadAsync(KeyValueCommand.Scan(Bytes(Keys[first]), [], limit));
+        foreach (var entry in KeyValueResult.TryRead(answer.Result)!.Entries)
+        {
+            var key = Array.IndexOf(Keys, Text(entry.Key));
+            if (key < first || limit-- == 0)
+                World.Fail(Checks.Linearizable, $"the scan of {client.Name} returned {Text(entry.Key)}, which is outside its range");
+            else
+                _observed.Add(new Observation(Checks.Linearizable, key, Text(entry.Value), Height.Genesis, IsExact: false));
+        }
+    }
+
+    /// <summary>Sends a command that is cut off or too large. The histories of the keys show if it changes anything.</summary>
+    private async Task SubmitInvalidAsync(SimulatedClient client)
+    {
+        byte[] command = client.Dice.Chance(800) ? [(byte)client.Dice.Between(1, 9)] : KeyValueCommand.Noop(new byte[5000]);
+        try
+        {
+            if (await client.Raw.SubmitAsync(command) is { Status: CommandStatus.Executed } answer
+                && KeyValueResult.TryRead(answer.Result)?.Status != KeyValueStatus.BadCommand)
+            {
+                World.Fail(Checks.Linearizable, $"an invalid command of {client.Name} was accepted");
+            }
+        }
+        catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.CommandTooLarge && command.Length > 1)
+        {
+            // As it should be.
         }
     }
 
@@ -203,6 +258,23 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
 
     /// <summary>A value that a key must have had at a height, or, if it is not exact, at a later one.</summary>
     private sealed record Observation(string Check, int Key, string? Value, Height Height, bool IsExact);
+
+    /// <summary>Hides the store's entries from the node, which then has only the methods that every state machine must have.</summary>
+    private sealed class PlainStore : IStateMachine
+    {
+        private readonly IStateMachine _store = new KeyValueStore();
+
+        public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
+            _store.Apply(context, command, result);
+
+        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => _store.Query(query, result);
+
+        public string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery) => _store.WhyDenied(grant, command, isQuery);
+
+        public void Snapshot(IBufferWriter<byte> destination) => _store.Snapshot(destination);
+
+        public void Restore(ReadOnlySpan<byte> snapshot) => _store.Restore(snapshot);
+    }
 
     private sealed class Sink(KeyValueWorkload workload, List<int> operations) : IResultSink
     {

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using HotStuff.StateMachine;
 using HotStuff.Typed;
 
 namespace HotStuff.NodeSimulation;
@@ -10,7 +12,11 @@ internal class Ledger : TypedStateMachine
 {
     private static readonly TableIndex<int?, Posting> ByAccount = new("by-account", posting => posting.Account);
 
+    private static readonly TableIndex<string, Voucher> ByCode = new("by-code", voucher => voucher.Code, unique: true);
+
     private readonly Table<long, Posting> _postings = new("postings", ByAccount);
+    private readonly Table<VoucherKey, Voucher> _vouchers = new("vouchers", ByCode);
+    private readonly Table<long, bool> _queue = new("queue");
     private readonly Table<(string Bank, int Account), long> _balances = new("balances");
     private readonly Table<long, TimerId> _reminders = new("reminders");
 
@@ -28,6 +34,16 @@ internal class Ledger : TypedStateMachine
         Cancellation,
         Alarm,
         Bonus,
+        Voucher,
+        Sweep,
+    }
+
+    [Flags]
+    public enum Uses
+    {
+        None = 0,
+        Shop = 1,
+        Travel = 2,
     }
 
     public Posting Apply(Deposit deposit)
@@ -57,6 +73,34 @@ internal class Ledger : TypedStateMachine
         return Post(Kind.Alarm, -alarm.Reminder, account: 0, amount: 0, alarm.Reminder);
     }
 
+    /// <summary>Writes a row with many kinds of values. The index refuses a code that exists, and the table a key that is too long.</summary>
+    public Posting Apply(Issue issue)
+    {
+        var posting = Post(Kind.Voucher, issue.Id, account: 0, amount: 0);
+        var key = new VoucherKey(issue.Holder, Now, NewId(), Kind.Voucher);
+        _vouchers[key] = issue.Voucher;
+        Require(_vouchers[key].Code == issue.Voucher.Code && _vouchers.Keys.Contains(key) && _vouchers.Values.Count() == _vouchers.Count);
+        return posting;
+    }
+
+    /// <summary>Uses a table as a queue. That leaves long runs of removed keys, which scans on disk learn to skip.</summary>
+    public Posting Apply(Sweep sweep)
+    {
+        var waiting = _queue.Keys.ToList();
+        Require(waiting.Count == _queue.Count && !_queue.Between(0, waiting.FirstOrDefault()).Any());
+        waiting.ForEach(key => _queue.Remove(key));
+        var posting = Post(Kind.Sweep, sweep.Id, account: 0, amount: 0);
+        for (var place = 0; place < sweep.Count; place++)
+            _queue[(posting.Number % 4 * 1000) + place] = true;
+        return posting;
+    }
+
+    /// <summary>A command with a bug. Its posting must be rolled back.</summary>
+    public Posting Apply(Overflow overflow) => Post(Kind.Deposit, overflow.Id, account: 0, amount: 0) with
+    {
+        Amount = checked(long.MaxValue + overflow.Id),
+    };
+
     public Statement Query(GetStatement query) => new(
         _postings.Count,
         _balances.GetValueOrDefault(("bank", query.Account)),
@@ -65,11 +109,24 @@ internal class Ledger : TypedStateMachine
 
     public TablePage<Posting> Query(ListPostings query) => _postings.ByKey().ToPage(size: 16, query.Cursor);
 
+    protected override string? WhyDenied(ClientGrant grant, object request) =>
+        grant.Scope.Length == 0 || request is ReadChanges or GetStatement { Account: 0 } ? null : "a tenant sees only the first account";
+
+    protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => grant.Scope.Length == 0
+        ? null
+        : new ChangeFilter(change => change.Is<Deposit>(out var deposit) && deposit.Account == 0, row => row.Table == "postings");
+
     protected Posting Post(Kind kind, long id, int account, long amount, long reminder = 0)
     {
         var balance = _balances[("bank", account)] = _balances.GetValueOrDefault(("bank", account)) + amount;
         var number = _postings.Count + 1;
         return _postings[number] = new Posting(number, kind, id, account, amount, balance, Now, reminder, Note: "", Tag: null);
+    }
+
+    private static void Require(bool isConsistent)
+    {
+        if (!isConsistent)
+            throw new InvalidOperationException("A table contradicts itself.");
     }
 
     /// <summary>A row of the ledger. <paramref name="Id"/> identifies the request that caused it.</summary>
@@ -86,6 +143,22 @@ internal class Ledger : TypedStateMachine
         Guid? Tag);
 
     public sealed record Deposit(long Id, int Account, long Amount, string Note) : ICommand<Posting>;
+
+    public sealed record VoucherKey(string Holder, DateTimeOffset Issued, Guid Id, Kind Kind);
+
+    [JsonDerivedType(typeof(Discount), "discount")]
+    [JsonDerivedType(typeof(Gift), "gift")]
+    public abstract record Voucher(string Code);
+
+    public sealed record Discount(string Code, decimal Rate, Uses Uses, ImmutableSortedSet<string> Shops) : Voucher(Code);
+
+    public sealed record Gift(string Code, ImmutableSortedDictionary<string, int> Items, ImmutableArray<DateTimeOffset> Days) : Voucher(Code);
+
+    public sealed record Issue(long Id, string Holder, Voucher Voucher) : ICommand<Posting>;
+
+    public sealed record Sweep(long Id, int Count) : ICommand<Posting>;
+
+    public sealed record Overflow(long Id) : ICommand<Posting>;
 
     public sealed record Remind(long Id, TimeSpan? After) : ICommand<Posting>;
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text;
 using HotStuff.Client;
 using HotStuff.StateMachine;
@@ -22,7 +23,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private long _lastId;
     private int? _version;
 
-    public override bool HasVersion2 => true;
+    public override int LatestVersion => 2;
 
     public override IStateMachine CreateMachine(int version) => version == 1 ? new Ledger() : new LedgerVersion2();
 
@@ -60,10 +61,22 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
             World.Fail(Checks.ChangesInOrder, $"the subscriber got {followed} in place of {posting}");
     }
 
+    public override (Func<Task> Allowed, Func<Task>[] Forbidden) RequestsOf(SimulatedClient tenant)
+    {
+        World.Launch(tenant.Process, () => TryAsync(() => FollowScopeAsync(tenant)));
+        return (
+            () => tenant.Typed.ReadAsync(new GetStatement(Account: 0)),
+            [
+                () => tenant.Typed.ReadAsync(new GetStatement(Account: 1)),
+                () => tenant.Typed.QueryAsync(new ListPostings(Cursor: null)),
+                () => tenant.Typed.SendAsync(new Deposit(++_lastId, Account: 0, Amount: 1, Note: "")),
+            ]);
+    }
+
     protected override Task RequestAsync(SimulatedClient client)
     {
         var (dice, id) = (client.Dice, ++_lastId);
-        switch (dice.Below(14))
+        switch (dice.Below(17))
         {
             case 0:
                 _reminders.Add(id);
@@ -87,6 +100,13 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
                 return RingEarlyAsync(client);
             case 11 when dice.Chance(500):
                 return SubscribeElsewhereAsync(client);
+            case 12:
+                _keyed.Add((id, new Issue(id, new string('h', dice.Chance(100) ? 1200 : 3), NewVoucher(dice))));
+                return SendAsync(client, id, _keyed[^1].Command, isKeyed: true);
+            case 13:
+                return SweepAsync(client);
+            case 14 when dice.Chance(400):
+                return SendAsync(client, id, new Overflow(id));
             default:
                 return SendAsync(client, id, NewDeposit(id, dice));
         }
@@ -94,6 +114,16 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 
     private static Deposit NewDeposit(long id, Dice dice) =>
         new(id, dice.Below(Accounts), dice.Between(-40, 60), new string(dice.Pick(['x', 'é', '"']), dice.Pick([0, 0, 10, 600])));
+
+    private static Voucher NewVoucher(Dice dice) => dice.Chance(500)
+        ? new Discount($"code {dice.Below(3)}", 0.50m, Uses.Shop | Uses.Travel, ["b", "a"])
+        : new Gift($"code {dice.Below(3)}", ImmutableSortedDictionary<string, int>.Empty.Add("tea", 2), [VirtualClock.Start]);
+
+    private async Task SweepAsync(SimulatedClient client)
+    {
+        foreach (var count in new[] { client.Dice.Pick([3, 80]), 0 })
+            await SendAsync(client, ++_lastId, new Sweep(_lastId, count));
+    }
 
     private async Task SendAsync(SimulatedClient client, long id, ICommand<Posting> command, bool isKeyed = false)
     {
@@ -121,7 +151,8 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
             var (posting, receipt) = await client.Typed.SendWithReceiptAsync(command, key);
             var proven = Receipt.Read(receipt.ToJson()).Verify(World.Genesis, out var problem);
             if (proven is null || ProvenRequest.TryRead(proven) is not { } request
-                || TypedJson.ReadLeniently<Posting>(request.Answer.Span) != posting)
+                || TypedJson.ReadLeniently<Posting>(request.Answer.Span) != posting
+                || (request.IsCommand<Deposit, Posting>(out var deposit, out _) && !deposit.Equals(command)))
             {
                 World.Fail(Checks.ProofsAreTrue, $"the receipt of {client.Name} does not prove {posting}: {problem}");
             }
@@ -133,7 +164,20 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private async Task ReadAsync(SimulatedClient client, int account, bool isOrdered)
     {
         var (read, query) = (_history.BeginRead(client.Name, account, isOrdered), new GetStatement(account));
-        _history.Answered(read, isOrdered ? await client.Typed.ReadAsync(query) : await client.Typed.QueryAsync(query));
+        if (!isOrdered || client.Dice.Chance(700))
+        {
+            _history.Answered(read, isOrdered ? await client.Typed.ReadAsync(query) : await client.Typed.QueryAsync(query));
+            return;
+        }
+
+        var (statement, receipt) = await client.Typed.ReadWithReceiptAsync(query);
+        _history.Answered(read, statement);
+        if (receipt.Verify(World.Genesis, out var problem) is not { } proven
+            || ProvenRequest.TryRead(proven)?.IsQuery<GetStatement, Statement>(out var asked, out var told) != true
+            || (asked, told) != (query, statement))
+        {
+            World.Fail(Checks.ProofsAreTrue, $"the receipt of {client.Name} does not prove {statement}: {problem}");
+        }
     }
 
     private async Task RingEarlyAsync(SimulatedClient client)
@@ -192,6 +236,16 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         }
     }
 
+    private async Task FollowScopeAsync(SimulatedClient tenant)
+    {
+        await foreach (var change in tenant.Typed.ChangesFromAsync(new Height(tenant.Dice.Between(1, 8))))
+        {
+            var isOwn = change.Is<Deposit>(out var deposit) && deposit.Account == 0;
+            if (change.IsHidden == isOwn || change.Rows?.Any(row => row.Table != "postings") == true)
+                World.Fail(Checks.Rights, $"the tenant sees change {change.Number}, {change.Name}, or a row that is not its own");
+        }
+    }
+
     private void Take(Change change)
     {
         if (change.Version > _version && !change.StartsVersion && _version is not null)
@@ -213,7 +267,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         var ledger = new LedgerVersion2();
         _ = World.Chain.Replay(ledger).Last();
         var entries = ((IStoredMachine)ledger).Store.Entries.Count;
-        if (World.Genesis.Limits.TypedFormat >= 2 && entries > 50 + (10 * _lastId))
+        if (World.Genesis.Limits.TypedFormat >= 2 && entries > 130 + (10 * _lastId))
             World.Fail(Checks.Bounded, $"the state has {entries} entries after {_lastId} valid requests");
     }
 

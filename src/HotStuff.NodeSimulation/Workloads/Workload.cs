@@ -16,10 +16,23 @@ internal abstract class Workload(NodeWorld world)
     /// <summary>The processes of the clients.</summary>
     public IReadOnlyList<SimulatedProcess> Processes => _processes;
 
-    /// <summary>Whether there is a second version of the rules to upgrade to.</summary>
-    public virtual bool HasVersion2 => false;
+    /// <summary>The version of the rules in the next release of the program.</summary>
+    public virtual int LatestVersion => 1;
 
     protected NodeWorld World => world;
+
+    /// <summary>Sends a request whose outcome does not matter.</summary>
+    public static async Task TryAsync(Func<Task> request)
+    {
+        try
+        {
+            await request();
+        }
+        catch (HotStuffClientException)
+        {
+            // Faults make requests fail.
+        }
+    }
 
     public abstract IStateMachine CreateMachine(int version);
 
@@ -33,6 +46,9 @@ internal abstract class Workload(NodeWorld world)
             var client = NewClient($"client {number}");
             world.Await($"{client.Name} to be served", client.Process, () => UseAsync(client));
         }
+
+        if (world.Plan.HasAuthorities)
+            new Tenant(world, this).Start();
     }
 
     /// <summary>Sends the last requests, once all clients have finished.</summary>
@@ -46,27 +62,31 @@ internal abstract class Workload(NodeWorld world)
     {
     }
 
+    /// <summary>Ordered requests of a client that may only read <see cref="Tenant.Scope"/>: one that it may send, and some that not.</summary>
+    public virtual (Func<Task> Allowed, Func<Task>[] Forbidden) RequestsOf(SimulatedClient tenant) => throw new NotSupportedException();
+
     /// <summary>Sends one request, or several concurrent ones, and records the outcome.</summary>
     /// <exception cref="HotStuffClientException">A request has failed.</exception>
     protected abstract Task RequestAsync(SimulatedClient client);
 
-    protected SimulatedClient NewClient(string name)
+    public SimulatedClient NewClient(string name, Func<SimulatedProcess, ClientCredentials?>? grant = null)
     {
         var process = world.NewProcess(name);
         _processes.Add(process);
         var dice = process.Machine.Dice;
         var options = world.OptionsOf(process) with
         {
+            Credentials = (grant ?? (own => world.Operator.Grant(own)))(process),
             Gateways = dice.Pick(Enum.GetValues<GatewayChoice>()),
             PreferredGateway = dice.Below(world.Plan.Replicas),
             OverallTimeout = TimeSpan.FromSeconds(dice.Pick([3, 30])),
             MaxOutstanding = dice.Pick([4, 4096]),
         };
-        return new SimulatedClient(process, new ReconnectingClient(options), TimeSpan.FromSeconds(dice.Pick([2, 10, 30])));
+        return new SimulatedClient(process, options, TimeSpan.FromSeconds(dice.Pick([2, 10, 30])));
     }
 
     /// <summary>Repeats a request until it succeeds.</summary>
-    protected async Task<T> PersistAsync<T>(SimulatedProcess process, Func<Task<T>> request)
+    public async Task<T> PersistAsync<T>(SimulatedProcess process, Func<Task<T>> request)
     {
         while (true)
         {
@@ -106,7 +126,7 @@ internal abstract class Workload(NodeWorld world)
 }
 
 /// <summary>The real client library in a process of its own.</summary>
-internal sealed class SimulatedClient(SimulatedProcess process, IHotStuffClient client, TimeSpan patience)
+internal sealed class SimulatedClient(SimulatedProcess process, ClientOptions options, TimeSpan patience)
 {
     public SimulatedProcess Process => process;
 
@@ -114,7 +134,9 @@ internal sealed class SimulatedClient(SimulatedProcess process, IHotStuffClient 
 
     public Dice Dice => process.Machine.Dice;
 
-    public IHotStuffClient Raw => client;
+    public ClientOptions Options => options;
 
-    public Typed.TypedClient Typed { get; } = new(client) { Patience = patience };
+    public IHotStuffClient Raw { get; } = new ReconnectingClient(options);
+
+    public Typed.TypedClient Typed => field ??= new(Raw) { Patience = patience };
 }

@@ -10,6 +10,7 @@ namespace HotStuff.NodeSimulation;
 internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 {
     public const string Clock = "clock";
+    public const string Absence = "absence";
 
     private static readonly (string Name, Timing Timing, Action<NodeFaults> Inject)[] Kinds =
     [
@@ -22,13 +23,16 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("crash", Timing.Repeated, one => one.Crash()),
         ("blackout", Timing.Once, one => one.Blackout()),
         ("restart", Timing.Repeated, one => one.Restart()),
+        (Absence, Timing.Once, one => one.StayAway()),
         ("pause", Timing.Repeated, one => one.Pause()),
         ("stall", Timing.Repeated, one => one.Stall()),
         ("disk", Timing.Repeated, one => one.FailDisk()),
         ("corruption", Timing.Repeated, one => one.Corrupt()),
         ("restore", Timing.Once, one => one.Restore()),
         (Clock, Timing.Repeated, one => one.SetClock()),
+        ("jump", Timing.Once, one => one.JumpClocks()),
         ("byzantine", Timing.Always, one => one.Misbehave()),
+        ("slow", Timing.Once, one => one.LeadSlowly()),
         ("liars", Timing.Always, one => one.Lie()),
         ("moves", Timing.Once, one => one.ClaimAddress()),
         ("clients", Timing.Once, one => one.Attack()),
@@ -52,9 +56,11 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 
     public static IReadOnlyList<string> Names { get; } = [.. Kinds.Select(kind => kind.Name)];
 
-    private SimulatedNode Victim => world.Nodes[world.Plan.Victim];
+    private SimulatedNode Victim => field ??= world.Nodes[_dice.Pick(world.Plan.Victims)];
 
-    private bool ToleratesVictim => world.Genesis.Committee.MaxFaulty > 0;
+    private IEnumerable<SimulatedNode> Victims => world.Plan.Victims.Select(index => world.Nodes[index]);
+
+    private bool ToleratesVictim => world.Plan.Victims.Length > 0;
 
     // Without signed commands a Byzantine replica can forge them, and nothing is promised to clients.
     private bool ToleratesByzantine => ToleratesVictim && world.Plan.Limits.SignedCommands;
@@ -175,6 +181,29 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         node.Restart();
     }
 
+    /// <summary>A replica is down while the chain grows by hundreds of blocks.</summary>
+    private void StayAway()
+    {
+        if (!ToleratesVictim)
+            return;
+        var comeBack = Victim.ShutDown(losesPower: false);
+        var (process, end) = (world.NewProcess("busy client"), world.Chain.Height.Number + 340);
+        var client = new ReconnectingClient(world.OptionsOf(process));
+        world.Note($"{Victim.Id} is down until height {end}");
+        // Other faults may leave too few replicas for a quorum, so the absence also ends with time.
+        var latest = world.Plan.Healed + TimeSpan.FromSeconds(30);
+        world.Await($"{Victim.Id} to return", process, async () =>
+        {
+            while (world.Chain.Height.Number < end && world.Agenda.Now < latest)
+            {
+                world.Launch(process, () => Workload.TryAsync(() => client.SubmitAsync(world.Workload.Garbage([], process)).AsTask()));
+                await process.Delay(world.Plan.Latency * 4 + TimeSpan.FromMilliseconds(20));
+            }
+
+            comeBack();
+        });
+    }
+
     private void Pause()
     {
         var node = AnyNode();
@@ -261,20 +290,58 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         world.Note($"the clock of {node.Id} is set by {offset.TotalMilliseconds} ms");
     }
 
+    /// <summary>Hours pass in an instant, as for suspended machines, or only one replica's or client's clock jumps.</summary>
+    private void JumpClocks()
+    {
+        var offset = TimeSpan.FromMinutes(_dice.Pick([3, 120, 1200]));
+        if (_dice.Chance(350))
+        {
+            world.Note($"all clocks jump by {offset.TotalMinutes} minutes");
+            world.Network.Jump += offset;
+            return;
+        }
+
+        var machines = world.Workload.Processes.Select(process => process.Machine).Concat(Victims.Select(node => node.Machine)).ToList();
+        var machine = _dice.Pick(machines);
+        machine.ClockOffset = _dice.Chance(500) ? offset : -offset;
+        Begin($"the clock of {machine.Name} is set by {machine.ClockOffset.TotalMinutes} minutes", () => machine.ClockOffset = default);
+    }
+
     private void Misbehave()
+    {
+        foreach (var node in Victims.Where(_ => ToleratesByzantine))
+        {
+            node.IsByzantine = true;
+            node.Behaviour = _dice.Pick(Behaviours.WithoutDelays);
+            world.Note($"{node.Id} is Byzantine: {node.Behaviour}");
+        }
+    }
+
+    /// <summary>From now on, a leader sends each proposal late, but before the others would give up on it.</summary>
+    private void LeadSlowly()
     {
         if (!ToleratesByzantine)
             return;
+        var delay = Victim.Settings.Pacemaker.BaseTimeout * (_dice.Between(2, 9) / 10.0);
         Victim.IsByzantine = true;
-        Victim.Behaviour = _dice.Pick(Behaviours.WithoutDelays);
-        world.Note($"{Victim.Id} is Byzantine: {Victim.Behaviour}");
+        world.Note($"{Victim.Id} delays its proposals by {delay.TotalMilliseconds} ms");
+        world.PeerTraffic.Rules.Add(message =>
+        {
+            var isDelayed = message.From == Victim.Machine && message.Manifest == Manifests.Proposal;
+            if (isDelayed)
+                message.SendAfter(delay);
+            return isDelayed;
+        });
     }
 
     private void Lie()
     {
-        if (!ToleratesByzantine)
-            return;
-        var liar = Victim;
+        foreach (var node in Victims.Where(_ => ToleratesByzantine))
+            Lie(node);
+    }
+
+    private void Lie(SimulatedNode liar)
+    {
         liar.IsByzantine = true;
         world.Note($"{liar.Id} lies to clients, and to peers that catch up");
         world.Network.Connected += (near, far, port) =>
@@ -294,7 +361,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     /// <summary>A Byzantine member announces that it has moved to the address of another one.</summary>
     private void ClaimAddress()
     {
-        var other = world.Nodes[(world.Plan.Victim + 1 + _dice.Below(world.Plan.Replicas)) % world.Plan.Replicas];
+        var other = world.Nodes[_dice.Below(world.Plan.Replicas)];
         if (!ToleratesByzantine || other == Victim)
             return;
         Victim.IsByzantine = true;
@@ -324,7 +391,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 
     private void Upgrade()
     {
-        if (world.Workload.HasVersion2)
+        if (world.Workload.LatestVersion > 1)
             world.Operator.Upgrade(_dice);
     }
 

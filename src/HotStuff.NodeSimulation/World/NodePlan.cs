@@ -20,6 +20,9 @@ internal sealed record NodePlan
     /// <summary>Whether the state machine is a typed one, and not the key-value store.</summary>
     public required bool IsTyped { get; init; }
 
+    /// <summary>Whether the state machine implements only <c>IStateMachine</c>, so that its state is in its own objects.</summary>
+    public required bool IsPlain { get; init; }
+
     public required bool HasAuthorities { get; init; }
 
     public required Durability Durability { get; init; }
@@ -42,8 +45,11 @@ internal sealed record NodePlan
     /// <summary>The longest pause of a client between two requests.</summary>
     public required TimeSpan Think { get; init; }
 
-    /// <summary>The replica that may be Byzantine or lose its disk. Faults of that sort hit no other, so they stay within f.</summary>
-    public required int Victim { get; init; }
+    /// <summary>The f replicas that may be Byzantine, be absent or lose their disks. Faults of that sort hit no others.</summary>
+    public required int[] Victims { get; init; }
+
+    /// <summary>Whether an operator looks at the replicas, as the live page and <c>pbm</c> do.</summary>
+    public required bool IsWatched { get; init; }
 
     /// <summary>When the last temporary fault has ended. Byzantine replicas and clients go on.</summary>
     public required TimeSpan Healed { get; init; }
@@ -55,12 +61,15 @@ internal sealed record NodePlan
         var isTyped = spec.Service is not null || dice.Chance(650);
         var isSigned = isTyped || dice.Chance(850);
         var healed = TimeSpan.FromSeconds(dice.Chance(100) ? dice.Between(15, 45) : dice.Between(2, 6));
+        var isPlain = !isTyped && dice.Chance(200);
+        var faults = DrawFaults(dice, [.. NodeFaults.Names.Where(spec.Faults.Contains)], healed);
         var limits = new ProtocolLimits
         {
             SignedCommands = isSigned,
             BatchDigests = isSigned && dice.Chance(850),
             TypedFormat = !isTyped ? 1 : spec.Service?.TypedFormat ?? (dice.Chance(750) ? 2 : 1),
-            SnapshotBlocks = dice.Pick([16, 16, 24, 64]),
+            // Without a snapshot, an absent replica must fetch all the blocks that it has missed.
+            SnapshotBlocks = faults.Exists(fault => fault.Kind == NodeFaults.Absence) ? 1000 : dice.Pick([16, 16, 24, 64]),
             MaxSessions = dice.Pick([24, 64]),
         };
         // A user's commands and results have the sizes that the default limits allow.
@@ -70,20 +79,22 @@ internal sealed record NodePlan
         {
             Protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names]),
             Replicas = spec.Replicas,
-            Limits = limits with { PagedCheckpoints = isSigned && dice.Chance(500) },
+            Limits = limits with { PagedCheckpoints = isSigned && !isPlain && dice.Chance(500) },
             IsTyped = isTyped,
-            HasAuthorities = isSigned && spec.Service is null && dice.Chance(250),
+            IsPlain = isPlain,
+            HasAuthorities = isSigned && spec.Service is null && dice.Chance(350),
             Durability = dice.Chance(850) ? Durability.Fsync : Durability.Os,
-            OnDisk = dice.Chance(300) ? 0 : (int)dice.Next(),
+            OnDisk = isPlain || dice.Chance(300) ? 0 : (int)dice.Next(),
             SpreadAbove = dice.Pick([0, 1024, 1024, Defaults.SpreadAbove]),
             Latency = TimeSpan.FromMicroseconds(dice.Pick([100, 1000, 5000, 25_000])),
             Bandwidth = dice.Pick([2_000_000, 100_000_000]),
             Window = dice.Pick([4096, 65536, 1 << 20]),
             Clients = dice.Between(2, 3),
             Think = healed / dice.Pick([3, 5, 8]),
-            Victim = dice.Below(spec.Replicas),
+            Victims = [.. dice.Some((spec.Replicas - 1) / 3, spec.Replicas)],
+            IsWatched = dice.Chance(200),
             Healed = healed,
-            Faults = DrawFaults(dice, [.. NodeFaults.Names.Where(spec.Faults.Contains)], healed),
+            Faults = faults,
         };
     }
 
@@ -100,7 +111,7 @@ internal sealed record NodePlan
     };
 
     public override string ToString() =>
-        $"{Replicas} replicas, {Protocol}, {(IsTyped ? $"typed format {Limits.TypedFormat}" : "key-value store")}, "
+        $"{Replicas} replicas, {Protocol}, {(IsTyped ? $"typed format {Limits.TypedFormat}" : IsPlain ? "plain" : "key-value store")}, "
         + $"{(Limits.SignedCommands ? "signed" : "unsigned")} commands, {(HasAuthorities ? "with" : "no")} authorities, "
         + $"{(Limits.PagedCheckpoints ? "incremental" : "full")} snapshots every {Limits.SnapshotBlocks} blocks, "
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
@@ -112,6 +123,9 @@ internal sealed record NodePlan
         var faults = new List<PlannedFault>();
         foreach (var kind in dice.Some(Math.Min(kinds.Length, dice.Between(2, 7)), kinds.Length).Select(index => kinds[index]))
         {
+            // An absence takes as long as ten other seeds.
+            if (kind == NodeFaults.Absence && kinds.Length > 1 && dice.Chance(900))
+                continue;
             for (var times = NodeFaults.MayRepeat(kind) ? dice.Between(1, 3) : 1; times > 0; times--)
             {
                 var from = dice.Between(TimeSpan.Zero, healed * 0.9);

@@ -53,6 +53,8 @@ internal static class Checks
     public const string TimerFiresOnce = nameof(TimerFiresOnce);
     public const string ChangesInOrder = nameof(ChangesInOrder);
     public const string ProofsAreTrue = nameof(ProofsAreTrue);
+    public const string Rights = nameof(Rights);
+    public const string ShownTruly = nameof(ShownTruly);
     public const string Bounded = nameof(Bounded);
     public const string Invariant = nameof(Invariant);
     public const string Replayable = nameof(Replayable);

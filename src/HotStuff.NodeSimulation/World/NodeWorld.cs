@@ -177,6 +177,8 @@ internal sealed class NodeWorld
         await WaitAsync(judge, () => Task.FromResult(Workload.WhyUnfinished()));
         await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge));
         Workload.Verify();
+        if (Plan.IsWatched && !Operator.Epochs.Any(epoch => epoch.Limits.PagedCheckpoints))
+            Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
         Count("blocks", Chain.Height.Number);
         Count("epochs", Operator.Epochs.Count - 1);
     }

@@ -49,7 +49,7 @@ internal sealed class Operator
     }
 
     /// <summary>Null if the chain has no authorities.</summary>
-    public ClientCredentials? Grant(SimulatedProcess client)
+    public ClientCredentials? Grant(SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
     {
         if (_authority is null)
             return null;
@@ -60,8 +60,8 @@ internal sealed class Operator
             _authority.PublicKey.Span,
             key.PublicKey.Span,
             "client",
-            ClientRights.Read | ClientRights.Write,
-            scope: "",
+            rights,
+            scope,
             VirtualClock.Start.AddYears(1),
             statement => _authority.Sign(statement)));
     }
@@ -70,7 +70,7 @@ internal sealed class Operator
     public void Reconfigure(Dice dice) => Enqueue("a reconfiguration", async () =>
     {
         var limits = Current.Limits;
-        var others = Validators.Where(node => node.Id.Index != _world.Plan.Victim).ToList();
+        var others = Validators.Where(node => !_world.Plan.Victims.Contains(node.Id.Index)).ToList();
         switch (dice.Below(others.Count == 0 ? 2 : 5))
         {
             case 0:
@@ -80,7 +80,7 @@ internal sealed class Operator
             case 1:
                 limits = limits with
                 {
-                    PagedCheckpoints = limits.SignedCommands && !limits.PagedCheckpoints,
+                    PagedCheckpoints = limits.SignedCommands && !_world.Plan.IsPlain && !limits.PagedCheckpoints,
                     MaxBlockCommands = dice.Pick([64, 4000]),
                     TypedFormat = _world.Plan.IsTyped ? ProtocolLimits.LatestTypedFormat : limits.TypedFormat,
                 };
@@ -188,7 +188,7 @@ internal sealed class Operator
     {
         foreach (var validator in Current.Validators.Union(next.Configuration.Validators))
             next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
-        var epoch = next.Configuration.Epoch;
+        var (previous, epoch) = (Current, next.Configuration.Epoch);
         _world.Note($"the operators propose epoch {epoch.Number}: {what}");
         _epochs.Add(next.Configuration);
         var options = _world.OptionsOf(_process);
@@ -198,6 +198,14 @@ internal sealed class Operator
             // The commands for epochs refuse to go on for these two reasons, so one liar must not be able to give them.
             if (status.WhyNoEpoch is not null || status.Height.Number > _world.Chain.Height.Number + MaxLead)
                 _world.Fail(Checks.Recovers, $"the operators are misled: {status.WhyNoEpoch ?? $"the chain is not at {status.Height}"}");
+            if ((status.WhyUnconfirmed ?? status.WhyItWouldStop(next.Configuration)
+                ?? await NewKeysCheck.AskAsync(options, previous, next, AnswerBound, CancellationToken.None)) is { } obstacle)
+            {
+                _world.Note($"the operators wait: {obstacle}");
+                await _process.Delay(Pause);
+                continue;
+            }
+
             var answers = await HotStuffClient.ProposeEpochAsync(options, next, AnswerBound);
             if (_world.IsTraced)
                 _world.Note($"the replicas answer: {string.Join("; ", answers.Select(answer => answer.Problem ?? "submitted"))}");
