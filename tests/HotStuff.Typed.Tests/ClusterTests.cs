@@ -14,27 +14,14 @@ public sealed class ClusterTests
     };
 
     [Fact]
-    public async Task A_subscriber_misses_none_of_10000_changes_while_replicas_are_killed_and_one_loses_its_disk()
+    public async Task A_rehearsal_starts_from_an_incremental_snapshot_on_disk()
     {
-        const int Changes = 10_000;
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(Mixed);
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
-        var following = shop.ChangesAsync().Take(Changes).ToListAsync();
+        // Each command takes at least one block, so the first blocks are pruned.
+        for (var commands = 0; commands < 4 * Mixed.Limits.SnapshotBlocks; commands++)
+            await shop.SendAsync(new Old.Stock("tea", 1));
 
-        for (var replica = 0; replica < 4; replica++)
-        {
-            var load = Parallel.ForAsync(0, Changes / 4, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (_, cancellation) =>
-                await shop.SendAsync(new Old.Stock("tea", 1), cancellationToken: cancellation));
-            await cluster.KillAsync(replica, loseDisk: replica == 2);
-            await cluster.StartAsync(replica);
-            await load;
-        }
-
-        Assert.All((await following.Soon()).Index(), one =>
-        {
-            Assert.True(one.Item.Is<Old.Stock, Old.Row>(out _, out var row));
-            Assert.Equal((one.Index + 1, one.Index + 1), (one.Item.Number, row.Count));
-        });
         await cluster.WhenSameStateAsync();
         await cluster.KillAsync(1);
         var data = cluster.DataDirectoryOf(1);

@@ -1,5 +1,6 @@
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
+using HotStuff.StateStore;
 
 namespace HotStuff.NodeSimulation;
 
@@ -20,8 +21,8 @@ internal static class KnownBounds
                 settings.Bounds.MempoolCommands,
                 ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
             ),
-            // At most one for each block since the checkpoint before the last.
-            (3L * limits.SnapshotBlocks, ["ChangedKeys._runs"]),
+            (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
+            (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending"]),
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
             (32_768, ["DigestCache._young", "DigestCache._old"]),
             (128, ["ClientKeys._young", "ClientKeys._old"]),

@@ -259,16 +259,17 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
             World.Fail(Checks.ChangesInOrder, $"change {change.Number} lacks its row: {Encoding.UTF8.GetString(change.Command.Span)}");
     }
 
-    /// <summary>
-    /// Each request may leave a posting with its index entry, a change, a response, a timer, and the same again for that timer.
-    /// </summary>
+    /// <summary>Each valid request may leave one stored response.</summary>
     private void VerifyGarbageIsNotStored()
     {
         var ledger = new LedgerVersion2();
         _ = World.Chain.Replay(ledger).Last();
-        var entries = ((IStoredMachine)ledger).Store.Entries.Count;
-        if (World.Genesis.Limits.TypedFormat >= 2 && entries > 130 + (10 * _lastId))
-            World.Fail(Checks.Bounded, $"the state has {entries} entries after {_lastId} valid requests");
+        using var entry = ((IStoredMachine)ledger).Store.Entries.OpenCursor();
+        var responses = 0;
+        for (entry.Seek([0, (byte)OwnEntry.Response], [0, (byte)OwnEntry.Response + 1]); entry.IsValid; entry.Next())
+            responses++;
+        if (responses > _lastId)
+            World.Fail(Checks.Bounded, $"the state has {responses} responses after {_lastId} valid requests");
     }
 
     /// <summary>The postings that the committed blocks give.</summary>

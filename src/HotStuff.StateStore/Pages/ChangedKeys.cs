@@ -7,6 +7,9 @@ namespace HotStuff.StateStore;
 /// </summary>
 internal sealed class ChangedKeys
 {
+    /// <summary>Only incremental snapshots call <see cref="Forget"/>. Without this limit, millions of short batches would add up.</summary>
+    public const int MaxBatches = 16_384;
+
     private const long MaxBytes = 64 * 1024 * 1024;
 
     private readonly Lock _gate = new();
@@ -44,7 +47,7 @@ internal sealed class ChangedKeys
         {
             if (changes.Count > 0)
                 _runs.Add(new Run(height, changes.Count, keys.WrittenSpan.ToArray()));
-            if (_runs.Sum(run => (long)run.Keys.Length) > MaxBytes)
+            if (_runs.Count > MaxBatches || _runs.Sum(run => (long)run.Keys.Length) > MaxBytes)
                 Reset(height);
         }
     }

@@ -50,6 +50,16 @@ public sealed class KeyValueWatchTests
     }
 
     [Fact]
+    public async Task A_watch_above_the_chain_is_told_although_its_first_check_timed_out()
+    {
+        await using var client = await ChainOfAsync(new Chain(), 3);
+        var watch = new KeyValueWatch(new FirstReadTimesOut(client), [], new Height(1000));
+        await watch.NextAsync(CancellationToken.None).Soon();
+
+        await Assert.ThrowsAsync<OtherHistoryException>(() => watch.NextAsync(CancellationToken.None).Soon());
+    }
+
+    [Fact]
     public async Task A_position_is_accepted_by_replicas_that_restarted_from_a_snapshot_of_its_block()
     {
         var chain = new Chain();
@@ -91,6 +101,34 @@ public sealed class KeyValueWatchTests
             if (await watch.NextAsync(bound.Token) is [_, ..] changes)
                 return changes;
         }
+    }
+
+    private sealed class FirstReadTimesOut(IHotStuffClient client) : IHotStuffClient
+    {
+        private int _reads;
+
+        public ClientStatistics Statistics => client.Statistics;
+
+        public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+            _reads++ == 0 ? throw new HotStuffClientException(ClientFailure.TimedOut, "an outage") : client.ReadAsync(command, cancellationToken);
+
+        public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+            client.QueryAsync(query, cancellationToken);
+
+        public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
+            client.QueryAsync(query, atLeast, cancellationToken);
+
+        public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+            client.StatusAsync(includeDigest, timeout, cancellationToken);
+
+        public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+            throw new NotSupportedException();
+
+        public ValueTask SubmitManyAsync(
+            ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+            throw new NotSupportedException();
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
     /// <summary>A key-value store that executes a list of keys as one block of puts.</summary>

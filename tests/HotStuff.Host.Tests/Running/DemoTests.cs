@@ -9,15 +9,13 @@ public sealed class DemoTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    // The default, chained, is left out: .ci/run runs the demo with it.
-    [Theory]
-    [InlineData("hotstuff2", "reputation", "random")]
-    [InlineData("basic", "round-robin", "leader")]
-    public async Task A_demo_survives_the_death_of_a_replica_without_losing_or_repeating_anything(string protocol, string leaders, string victim)
+    // .ci/run runs the demo with its defaults, and seeds of whole nodes crash replicas of every variant.
+    [Fact]
+    public async Task A_demo_survives_the_death_of_a_replica_without_losing_or_repeating_anything()
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound,
-            ["demo", "--protocol", protocol, "--leaders", leaders, "--kill", victim, "--requests", "600", "--check", "--base-port", $"{FreePorts.BasePort()}",
+            ["demo", "--protocol", "hotstuff2", "--leaders", "reputation", "--kill", "random", "--requests", "600", "--check", "--base-port", $"{FreePorts.BasePort()}",
             "--json", _directory.File("demo.json"), "--record", _directory.File("steps")]);
 
         var output = result.Succeeded();
@@ -27,24 +25,11 @@ public sealed class DemoTests : IDisposable
         var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("demo.json"))).RootElement;
         Assert.True(json.GetProperty("consistent").GetBoolean());
         Assert.True(json.GetProperty("linearizable").GetBoolean());
-        Assert.Equal(protocol, json.GetProperty("protocol").GetString());
+        Assert.Equal("hotstuff2", json.GetProperty("protocol").GetString());
         Assert.Equal(600, json.GetProperty("committed").GetInt32());
         Assert.True(json.GetProperty("recovery_ms").GetDouble() > 0);
         Assert.True(json.GetProperty("catch_up_ms").GetDouble() > 0);
         Assert.Single(json.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("state_digest").GetString()).Distinct());
-    }
-
-    [Fact]
-    public async Task The_one_round_protocol_survives_the_death_of_its_leader()
-    {
-        var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound,
-            ["demo", "--protocol", "fast", "--kill", "leader", "--requests", "600", "--check", "--base-port", $"{FreePorts.BasePort()}"]);
-
-        var output = result.Succeeded();
-        Assert.Contains("killed with SIGKILL", output, StringComparison.Ordinal);
-        Assert.Contains("has caught up", output, StringComparison.Ordinal);
-        Assert.Contains("All 4 replicas have the same state", output, StringComparison.Ordinal);
     }
 
     [Fact]
