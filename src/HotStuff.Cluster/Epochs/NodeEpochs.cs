@@ -198,7 +198,7 @@ internal sealed class NodeEpochs
 
         // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both epochs are accepted.
         return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
-            || IsValidIn(_next) || IsValidIn(_certified?.Latest);
+            || IsValidIn(_next) || IsValidIn(_certified?.Latest) || IsValidIn(EpochLeftBy(replica));
 
         bool IsValidIn(EpochConfiguration? later) =>
             later?.Epoch > _current.Epoch && later.Identities.Verify(replica, message.Span, signature);
@@ -295,6 +295,13 @@ internal sealed class NodeEpochs
                 identities[member] = configuration.Identities;
         }
     }
+
+    /// <summary>
+    /// The epoch before the latest verified one, if the replica has left with it. Those who left may be the only ones with the state.
+    /// </summary>
+    private EpochConfiguration? EpochLeftBy(ReplicaId replica) => _certified is { } chain && chain.Latest.Find(replica) is null
+        ? chain.Find(new Epoch(chain.Latest.Epoch.Number - 1))
+        : null;
 
     /// <summary>
     /// Finds this replica's keys for an epoch: the current ones, or the <c>.next</c> key file here or at the signer process.
