@@ -33,10 +33,22 @@ public sealed class FaultSimulationTests
     }
 
     [Fact]
+    public void An_exception_in_a_timer_is_reported()
+    {
+        var failure = Assert.Throws<TestKitException>(() => FaultSimulation.Run(
+            () => new BrokenTimer(), () => new Counting(limit: long.MaxValue), new FaultSimulationOptions { Replicas = 1, Seeds = 1 }));
+
+        Assert.Contains("Ring has thrown InvalidOperationException: a bug", failure.Message, StringComparison.Ordinal);
+        Assert.IsType<InvalidOperationException>(failure.InnerException);
+    }
+
+    [Fact]
     public void The_latest_version_of_the_rules_is_active_before_the_first_request() => FaultSimulation.Run(
         () => new CounterVersion2(), () => new AskingForVersion(), new FaultSimulationOptions { Seeds = 1 });
 
     public sealed record Add : ICommand<long>;
+
+    public sealed record Ring : ICommand<long>;
 
     public sealed record Total : IQuery<long>;
 
@@ -50,6 +62,19 @@ public sealed class FaultSimulationTests
         public long Apply(Add add) => _totals[0] = _totals.GetValueOrDefault(0) + step;
 
         public long Query(Total total) => _totals.GetValueOrDefault(0);
+    }
+
+    private sealed class BrokenTimer : TypedStateMachine
+    {
+        public long Apply(Add add)
+        {
+            Schedule(Now, new Ring());
+            return 0;
+        }
+
+        public long Apply(Ring ring) => throw new InvalidOperationException("a bug");
+
+        public long Query(Total total) => 0;
     }
 
     private sealed class CounterVersion2 : Counter

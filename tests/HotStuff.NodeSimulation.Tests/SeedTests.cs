@@ -35,6 +35,16 @@ public sealed class SeedTests
         Assert.Equal(plain.Counts, traced.Counts);
     }
 
+    /// <summary>Some of these seeds replace the only replica after it has got new keys. No seed may choose a variant that needs four.</summary>
+    [Fact]
+    [Trait("Run", "long")]
+    public void A_chain_of_one_replica_survives_reconfigurations()
+    {
+        var spec = new NodeSpec { Replicas = 1, Faults = ["reconfigure"] };
+
+        Assert.All(Enumerable.Range(1, 15), seed => Assert.Null(NodeWorld.Run(seed, spec).Violation));
+    }
+
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]

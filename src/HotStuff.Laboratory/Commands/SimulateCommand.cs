@@ -112,7 +112,7 @@ internal sealed class SimulateCommand : HostCommand
     private NodeSpec NodeSpecOf(ParseResult arguments) => new()
     {
         Protocol = arguments.IsGiven(_protocol) ? arguments.GetRequiredValue(_protocol) : null,
-        Replicas = arguments.GetValue(_replicas),
+        Replicas = CommonOptions.ReplicasOf(arguments, _replicas, arguments.GetRequiredValue(_protocol)),
         Faults = arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : NodeFaults.Names,
     };
 

@@ -32,7 +32,7 @@ internal sealed class NodeWatcher(NodeWorld world, SimulatedProcess process, Rep
         FeedFrame? previous = null;
         await foreach (var frame in node.Feed.WatchAsync(CancellationToken.None))
         {
-            if (frame.Sequence <= previous?.Sequence || frame.Occurrences.Count() > FeedFrame.MaxOccurrences)
+            if (frame.Sequence <= previous?.Sequence || frame.Occurrences.Count > FeedFrame.MaxOccurrences)
                 world.Fail(Checks.ShownTruly, $"frame {frame.Sequence} of {node.Self} is out of order, or too large");
             previous = frame;
             if (--count == 0)

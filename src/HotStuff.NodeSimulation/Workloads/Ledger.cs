@@ -73,7 +73,7 @@ internal class Ledger : TypedStateMachine
         return Post(Kind.Alarm, -alarm.Reminder, account: 0, amount: 0, alarm.Reminder);
     }
 
-    /// <summary>Writes a row with many kinds of values. The index refuses a code that exists, and the table a key that is too long.</summary>
+    /// <summary>Writes a row with many kinds of values. A code that exists and a key that is too long are refused.</summary>
     public Posting Apply(Issue issue)
     {
         var posting = Post(Kind.Voucher, issue.Id, account: 0, amount: 0);
@@ -152,7 +152,8 @@ internal class Ledger : TypedStateMachine
 
     public sealed record Discount(string Code, decimal Rate, Uses Uses, ImmutableSortedSet<string> Shops) : Voucher(Code);
 
-    public sealed record Gift(string Code, ImmutableSortedDictionary<string, int> Items, ImmutableArray<DateTimeOffset> Days) : Voucher(Code);
+    public sealed record Gift(string Code, ImmutableSortedDictionary<string, int> Items, ImmutableArray<DateTimeOffset> Days)
+        : Voucher(Code);
 
     public sealed record Issue(long Id, string Holder, Voucher Voucher) : ICommand<Posting>;
 

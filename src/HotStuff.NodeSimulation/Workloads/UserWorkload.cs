@@ -19,7 +19,14 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     private readonly int _version = service.NewMachine().LatestVersion;
     private SimulatedClient _auditor = null!;
 
-    public override IStateMachine CreateMachine(int version) => service.NewMachine();
+    public override IStateMachine CreateMachine(int version)
+    {
+        var machine = service.NewMachine();
+        // A client would only learn that its request has failed, and nobody would learn it of a timer.
+        machine.Failed = (name, exception) =>
+            World.Fail(Checks.Invariant, $"{name} has thrown {exception.GetType().Name}: {exception.Message}", exception);
+        return machine;
+    }
 
     public override void Start()
     {

@@ -62,7 +62,7 @@ internal abstract class Workload(NodeWorld world)
     {
     }
 
-    /// <summary>Ordered requests of a client that may only read <see cref="Tenant.Scope"/>: one that it may send, and some that not.</summary>
+    /// <summary>An allowed ordered read, and forbidden requests, of a client that may only read <see cref="Tenant.Scope"/>.</summary>
     public virtual (Func<Task> Allowed, Func<Task>[] Forbidden) RequestsOf(SimulatedClient tenant) => throw new NotSupportedException();
 
     /// <summary>Sends one request, or several concurrent ones, and records the outcome.</summary>

@@ -77,7 +77,7 @@ internal sealed record NodePlan
             limits = limits with { MaxBlockBytes = dice.Pick([8192, 65536]), MaxCommandBytes = 4096, ClientWindow = dice.Pick([16, 256]) };
         return new NodePlan
         {
-            Protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names]),
+            Protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, spec.Replicas))]),
             Replicas = spec.Replicas,
             Limits = limits with { PagedCheckpoints = isSigned && !isPlain && dice.Chance(500) },
             IsTyped = isTyped,
@@ -116,6 +116,9 @@ internal sealed record NodePlan
         + $"{(Limits.PagedCheckpoints ? "incremental" : "full")} snapshots every {Limits.SnapshotBlocks} blocks, "
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
         + $"{Latency.TotalMicroseconds} us one way, faults end at {Healed.TotalSeconds} s";
+
+    private static bool Fits(string protocol, int replicas) =>
+        Configuration.GenesisRules.AllowedInsteadOf(protocol, replicas) is null;
 
     // A run has only a few kinds of faults, some of them repeated. With all kinds at once, little would ever be committed.
     private static List<PlannedFault> DrawFaults(Dice dice, string[] kinds, TimeSpan healed)

@@ -49,7 +49,8 @@ internal sealed class Operator
     }
 
     /// <summary>Null if the chain has no authorities.</summary>
-    public ClientCredentials? Grant(SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
+    public ClientCredentials? Grant(
+        SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
     {
         if (_authority is null)
             return null;
@@ -91,7 +92,7 @@ internal sealed class Operator
                 break;
             default:
                 // Only one founder leaves, so that clients still find the chain with the genesis file.
-                await AdmitAsync(replaced: _world.Nodes.Any(node => node.HasLeft) || dice.Chance(300) ? null : dice.Pick(others));
+                await AdmitAsync(replaced: Validators.Count() < _world.Nodes.Count || dice.Chance(300) ? null : dice.Pick(others));
                 break;
         }
     });
@@ -161,7 +162,8 @@ internal sealed class Operator
         joining.Version = _world.Nodes.Max(node => node.Version);
         joining.Start();
         await ChangeAsync(replaced is null ? $"{joining.Id} joins" : $"{joining.Id} replaces {replaced.Id}", draft);
-        if (replaced is null)
+        // Clients that have only the genesis file find the chain through a founder, so the only one keeps running.
+        if (replaced is null || _world.Plan.Replicas == 1)
             return;
         // The manual says to stop a former validator only when the new epoch runs on the others.
         foreach (var node in Validators.Where(node => !node.IsByzantine))
