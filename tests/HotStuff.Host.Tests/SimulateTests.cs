@@ -53,7 +53,9 @@ public sealed class SimulateTests
 
         var outputs = await Task.WhenAll(Enumerable.Range(0, 2).Select(async _ => (await HotStuffProcess.RunAsync(line)).Succeeded()));
 
-        var traces = outputs.Select(output => output.Split('\n').Where(text => !text.Contains("seeds/s", StringComparison.Ordinal))
+        // The lines of progress and speed depend on real time.
+        var traces = outputs.Select(output => output.Split('\n')
+            .Where(text => !text.Contains("seeds/s", StringComparison.Ordinal) && !text.Contains(" of 1 seeds, ", StringComparison.Ordinal))
             .Select(text => text.TrimEnd())).ToList();
         Assert.Equal(traces[0], traces[1]);
         Assert.Contains("is the first to commit height 5", outputs[0], StringComparison.Ordinal);
