@@ -80,6 +80,12 @@ public sealed record ClientOptions
     /// <summary>The replica that <see cref="GatewayChoice.Sticky"/> starts with, 0 to n-1.</summary>
     public int PreferredGateway { get; init; }
 
+    /// <summary>
+    /// Called on a thread of the pool when the owners have salvaged the chain, or restored it from a backup, while this client was
+    /// connected. Commands that completed earlier may be lost. The argument is the epoch in which the chain continues.
+    /// </summary>
+    public Action<Epoch>? HistoryChanged { get; init; }
+
     /// <summary>A later epoch that locates replicas, as <see cref="EpochFile"/> does.</summary>
     internal EpochConfiguration? KnownEpoch { get; init; }
 

@@ -216,8 +216,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         {
             _actors.Start(stateMachine, misbehave, _status.Describe, _shutdown.Begin);
             var discovery = new PeerDiscovery(_settings, Genesis, _opened, _actors.Consensus);
-            await _clientPort.OpenAsync(
-                _actors.Gateway, _actors.ClientSignatures, discovery.Addresses, Propose, _shutdown.Begin, cancellation);
+            await _clientPort.OpenAsync(_actors, discovery.Addresses, Propose, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
             var time = _opened.Runtime.Time;
             background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);

@@ -84,7 +84,7 @@ public static class HotStuffServiceCollectionExtensions
     {
         if (services.Any(service => service.ServiceType == typeof(ReplicaConfiguration)))
             return;
-        HostRehearsal.AddIfAsked(services);
+        OfflineHost.AddIfAsked(services);
         services.AddOptions();
         services.AddSingleton<ReplicaConfiguration>();
         services.AddSingleton<StartFailure>();

@@ -239,7 +239,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         _epochTracker.Ask();
         if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
-            Commands.Enter(latest);
+            ReportSalvages(left: Commands.Enter(latest), latest.Epoch);
         if (_quorum.Task.IsCompleted)
             return;
         var current = Links.Current;
@@ -248,6 +248,23 @@ internal sealed class ClusterConnection : IAsyncDisposable
             _enough.TrySetResult();
         if (entered >= current.Committee.Quorum)
             _quorum.TrySetResult();
+    }
+
+    private void ReportSalvages(Epoch left, Epoch entered)
+    {
+        // A client that is still connecting has seen nothing of the earlier history.
+        if (_options.HistoryChanged is not { } changed || !_enough.Task.IsCompletedSuccessfully)
+            return;
+        _ = Runtime.Run(() =>
+        {
+            for (var epoch = left.Next; epoch <= entered; epoch = epoch.Next)
+            {
+                if (EpochsUpTo(epoch).Latest.Salvage is not null)
+                    changed(epoch);
+            }
+
+            return Task.CompletedTask;
+        });
     }
 
     // Requires f+1 rejections for this reason, so that one is honest.

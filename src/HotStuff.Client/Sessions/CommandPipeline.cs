@@ -275,15 +275,18 @@ internal sealed class CommandPipeline : IDisposable
 
     /// <summary>
     /// Enters a later epoch and resends commands in flight, since votes from different epochs cannot be combined. Replicas deduplicate.
+    /// Returns the epoch that the client was in.
     /// </summary>
-    public void Enter(EpochLinks next)
+    public Epoch Enter(EpochLinks next)
     {
+        Epoch left;
         List<(ReplicaLink Link, Replies Replies)> early;
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            if (next.Epoch <= _links.Current.Epoch)
-                return;
+            left = _links.Current.Epoch;
+            if (next.Epoch <= left)
+                return left;
             _links.Enter(next);
             _window.Enter(next.Committee.OneHonest);
             _window.MaxSpan = next.Configuration.Limits.ClientWindow;
@@ -305,6 +308,7 @@ internal sealed class CommandPipeline : IDisposable
         deliveries.Flush(_delivering);
         foreach (var (link, replies) in early)
             CountReplies(link, replies, deliveries);
+        return left;
     }
 
     /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>

@@ -27,6 +27,18 @@ internal static class ConnectionStatements
         return buffer[..writer.Length].ToArray();
     }
 
+    /// <summary>Bytes that a reader of backups signs. They name the replica, so that it cannot use the signature at another one.</summary>
+    public static byte[] ReadBackup(ChainId chain, ReplicaId replica, ByteString nonce)
+    {
+        Span<byte> buffer = stackalloc byte[MaxTag + Digest.Size + 4 + NonceSize];
+        var writer = new CanonicalWriter(buffer);
+        writer.Tag("hotstuff/read-backup/1"u8);
+        writer.Digest(chain.Hash);
+        writer.Int32(replica.Index);
+        writer.Bytes(nonce.Span);
+        return buffer[..writer.Length].ToArray();
+    }
+
     public static Signed Sign(IReplicaSigner signer, ChainId chain, ByteString nonce, FrameType type, IMessage message)
     {
         var bytes = message.ToByteArray();

@@ -29,6 +29,8 @@ internal enum FrameType : byte
     ProposeEpoch = 16,
     EpochProposed = 17,
     AddressNotices = 18,
+    BackupRequest = 19,
+    BackupReply = 20,
 }
 
 /// <summary>Outcome of reading a frame.</summary>
@@ -163,6 +165,8 @@ internal static class Parsers
     public static readonly MessageParser<ProposeEpoch> ProposeEpoch = Discarding(ClientProtocol.ProposeEpoch.Parser);
     public static readonly MessageParser<AddressNotices> AddressNotices = Discarding(ClientProtocol.AddressNotices.Parser);
     public static readonly MessageParser<EpochProposed> EpochProposed = Discarding(ClientProtocol.EpochProposed.Parser);
+    public static readonly MessageParser<BackupRequest> BackupRequest = Discarding(ClientProtocol.BackupRequest.Parser);
+    public static readonly MessageParser<BackupReply> BackupReply = Discarding(ClientProtocol.BackupReply.Parser);
 
     private static MessageParser<T> Discarding<T>(MessageParser<T> parser)
         where T : IMessage<T> => parser.WithDiscardUnknownFields(true);

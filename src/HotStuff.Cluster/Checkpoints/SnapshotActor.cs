@@ -119,8 +119,11 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     /// <summary>
     /// Whether this replica signs a checkpoint of that epoch. Only the epoch's own validators do, while it is the current one.
+    /// After a restore of the whole chain, the replica may have signed another checkpoint at the same height.
     /// </summary>
-    private bool MaySign(Epoch? epoch) => epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica);
+    private bool MaySign(Epoch? epoch) =>
+        epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica)
+        && !Restoration.IsOfLostChain(_setup.Store.LoadRecord());
 
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
@@ -229,7 +232,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private void Prune(Height below)
     {
         var served = _setup.Served?.Keep() ?? [];
-        _setup.Store.Prune(served.Append(below).Min());
+        _setup.Store.Prune(served.Append(below).Append(_setup.Archive?.PrunableBelow ?? below).Min());
         _setup.Store.Snapshots.Prune(served.Append(below).Min());
         foreach (var between in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Height < below && !served.Contains(snapshot.Height)))
             _setup.Store.Snapshots.Remove(between.Manifest.Digest);

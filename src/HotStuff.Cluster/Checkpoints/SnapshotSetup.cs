@@ -27,6 +27,9 @@ internal sealed record SnapshotSetup
     /// <summary>The checkpoints that peers are fetching, which must not be pruned.</summary>
     public required ServedCheckpoints? Served { get; init; }
 
+    /// <summary>Blocks must not be pruned before it has them.</summary>
+    public Archiver? Archive { get; init; }
+
     /// <summary>Is told when more than f validators have another snapshot.</summary>
     public BlockChecksums? Checksums { get; init; }
 

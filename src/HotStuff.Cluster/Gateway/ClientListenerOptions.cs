@@ -86,6 +86,8 @@ public sealed record ClientListenerOptions
 
     internal NodeAddresses? Addresses { get; init; }
 
+    internal BackupReaders? Backups { get; init; }
+
     internal ProtocolLimits CurrentLimits => Epochs?.Current.Limits ?? Limits;
 
     /// <summary>The maximum query size in bytes. Clients apply the same limit.</summary>

@@ -31,6 +31,7 @@ internal sealed class RequestDispatcher(
     // A low limit on epoch proposals suffices, because operators propose epochs rarely.
     private const int MaxProposals = 16;
 
+    private BackupAccess? _backups;
     private bool _hasSession;
     private int _notices;
     private int _proposals;
@@ -71,6 +72,9 @@ internal sealed class RequestDispatcher(
             (FrameType.ProposeEpoch, true)
                 when options.Epochs is { } epochs && Frame.TryParse(Parsers.ProposeEpoch, message, out var proposal) =>
                 OnProposeEpoch(proposal, epochs),
+            (FrameType.BackupRequest, true)
+                when options.Backups is { } readers && Frame.TryParse(Parsers.BackupRequest, message, out var request) =>
+                OnBackupRequest(request, readers),
             _ => ClientDisconnect.BadMessage,
         };
     }
@@ -193,6 +197,12 @@ internal sealed class RequestDispatcher(
             return ClientDisconnect.BadMessage;
         var problem = epochs.Propose(proposal.Change.Memory);
         outbox.TrySendSigned(FrameType.EpochProposed, new EpochProposed { Id = proposal.Id, Problem = problem ?? "" });
+        return null;
+    }
+
+    private ClientDisconnect? OnBackupRequest(BackupRequest request, BackupReaders readers)
+    {
+        (_backups ??= new BackupAccess(options, readers, outbox, credit)).Handle(request);
         return null;
     }
 

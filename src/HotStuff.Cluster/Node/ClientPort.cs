@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Akka.Actor;
 using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Crypto;
@@ -18,16 +17,14 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
     public long Disconnects(ClientDisconnect reason) => _listener?.Disconnects(reason) ?? 0;
 
     /// <summary>Starts listening.</summary>
-    /// <param name="gateway">Receives the clients' requests.</param>
-    /// <param name="signatures">Null on chains with unsigned commands.</param>
+    /// <param name="actors">Receive the clients' requests.</param>
     /// <param name="addresses">Exchanges address notices with clients.</param>
     /// <param name="propose">Handles a client's proposal of the next epoch.</param>
     /// <param name="failed">Called with a one-line reason if the port fails later.</param>
     /// <param name="cancellation">Cancels the opening.</param>
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public async Task OpenAsync(
-        IActorRef gateway,
-        ClientSignatures? signatures,
+        NodeActors actors,
         NodeAddresses addresses,
         Func<NextEpoch, string?> propose,
         Action<string> failed,
@@ -47,15 +44,17 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Port = settings.Gateway.Port == 0 ? address.Ports.Client : settings.Gateway.Port,
             MaxConnections = settings.Gateway.MaxConnections,
             Version = epochs.LatestVersion > 1 ? $"{ProgramVersion.Text}, rules {epochs.LatestVersion}" : ProgramVersion.Text,
-            Signatures = signatures,
+            Signatures = actors.ClientSignatures,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,
+            Backups = new BackupReaders(
+                () => settings.BackupKeys.Concat(epochs.Current.Validators.Select(validator => validator.IdentityKey)), actors.Backups),
             Warn = text => opened.System.Log.Warning("{0}", text),
             Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, propose) { Largest = () => epochs.Known.Largest },
         };
         try
         {
-            _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(gateway), cancellation);
+            _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(actors.Gateway), cancellation);
         }
         catch (IOException exception) when (exception.InnerException is SocketException cause)
         {

@@ -39,6 +39,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public IActorRef Feed { get; private set; } = ActorRefs.Nobody;
 
+    public IActorRef Backups { get; private set; } = ActorRefs.Nobody;
+
     /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
     public ClientSignatures? ClientSignatures { get; private set; }
 
@@ -101,6 +103,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         Consensus = StartWatched(
             "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         Gateway = gateway;
+        var served = new SyncStore(_store, _backend, genesis.ChainId);
+        Backups = StartWatched("backups", BackupServerActor.Props(served, _epochs.Known.LimitsIn, _served));
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
 
@@ -207,10 +211,20 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Store = _store,
             Backend = _backend,
             Served = _served,
+            Archive = StartArchive(),
             Checksums = Checksums,
             Peers = peers,
         });
         return StartWatched("snapshots", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+    }
+
+    private Archiver? StartArchive()
+    {
+        if (settings.ArchiveDirectory is not { } directory)
+            return null;
+        var archiver = new Archiver(directory, genesis, _store, _epochs.Known, text => _system.Log.Warning("{0}", text));
+        StartWatched("archive", ActorProps.Of(() => new ArchiveActor(archiver)).WithDispatcher(ConsensusSystem.WriterDispatcher));
+        return archiver;
     }
 
     private IActorRef StartExecutor(CurrentEpoch current, ReplicatedState state, IActorRef gateway, IActorRef snapshots)

@@ -28,12 +28,13 @@ internal class NodeEnvironment(HostRuntime runtime)
     /// <summary>The epoch that the operator has given to this replica; null if none.</summary>
     public virtual NextEpoch? LoadNextEpoch(NodeSettings settings) => settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
 
-    public virtual IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => ReplicaStores.Open(
-        settings.Durability == Durability.Memory ? null : settings.DataDirectory,
-        settings.Durability,
-        genesis.ChainId,
-        self,
-        genesis.Limits);
+    public virtual IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self)
+    {
+        var directory = settings.Durability == Durability.Memory ? null : settings.DataDirectory;
+        if (directory is not null)
+            Restoration.RequireFinished(directory);
+        return ReplicaStores.Open(directory, settings.Durability, genesis.ChainId, self, genesis.Limits);
+    }
 
     public virtual IStateDisk OpenStateDisk(NodeSettings settings) => settings.Durability == Durability.Memory
         ? new MemoryDisk()

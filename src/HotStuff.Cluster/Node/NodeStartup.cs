@@ -60,6 +60,10 @@ internal static class NodeStartup
             throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
         if (settings.RehearsalFile is { } rehearsal)
             throw SettingsReader.Refused("rehearsal-file", rehearsal, "nothing, because only a program with a .NET host can rehearse");
+        if (settings.OfflineFile is { } plan)
+            throw SettingsReader.Refused("offline-file", plan, "nothing, because only a program with a .NET host can run offline");
+        if (settings.ArchiveDirectory is { } archive && settings.Durability == Durability.Memory)
+            throw SettingsReader.Refused("archive-directory", archive, "nothing, because durability is memory");
         if (settings.State.IsOnDisk && stateMachine is not IStoredMachine)
             throw SettingsReader.Refused("state.store", "disk", $"memory, because {stateMachine.GetType().Name} is no StoredStateMachine");
         if (settings.State.IsOnDisk && settings.Durability == Durability.Memory)

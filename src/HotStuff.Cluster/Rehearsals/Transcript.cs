@@ -1,4 +1,3 @@
-using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -8,7 +7,7 @@ namespace HotStuff.Cluster;
 /// A text that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the
 /// command, the result, the result's digest, the first changed entries, and the digest of all changes.
 /// </summary>
-internal sealed class Transcript
+internal sealed class Transcript : ICommandObserver
 {
     private const string Start = "start";
     private const string Finish = "end";
@@ -16,7 +15,6 @@ internal sealed class Transcript
 
     private readonly TextWriter _lines;
     private readonly IStateMachine _machine;
-    private readonly ArrayBufferWriter<byte> _result = new();
     private EntryDifference? _difference;
     private string _running = "the start\tthe snapshot";
 
@@ -24,7 +22,7 @@ internal sealed class Transcript
     {
         _lines = lines;
         _machine = machine;
-        Machine = machine is IStoredMachine stored ? new StoredRecorder(this, stored) : new Recorder(this);
+        Machine = ObservedMachine.Of(machine, this);
     }
 
     /// <summary>A wrapper that runs the state machine and writes the transcript lines.</summary>
@@ -83,65 +81,18 @@ internal sealed class Transcript
     public void Fail(Exception exception) =>
         _lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
 
-    private void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
+    public void Starting(in CommandContext context, ReadOnlySpan<byte> command)
     {
         _running = $"block {context.Height.Number}, command {context.Position}\t{Explanations.OfCommand(_machine, command)}";
         if (context.Version > _machine.LatestVersion)
             throw new NotSupportedException(
                 $"it supports rules up to version {_machine.LatestVersion}, but the block uses version {context.Version}");
-        _result.ResetWrittenCount();
-        var copy = new CopiedResult((IResultWriter)result, _result);
-        _machine.Apply(context, command, copy);
-        result.Write(_result.WrittenSpan);
+    }
+
+    public void Applied(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
+    {
         var (rows, changes) = _difference?.Take(showsOwn: _machine is not IExplainedMachine) ?? default;
-        var answer = Explanations.OfResult(_machine, command, _result.WrittenSpan);
-        _lines.WriteLine($"{_running}\t{answer}\t{Digest.Of(_result.WrittenSpan)}\t{rows}\t{changes}");
-    }
-
-    private class Recorder(Transcript owner) : IStateMachine
-    {
-        public int LatestVersion => owner._machine.LatestVersion;
-
-        public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
-            owner.Apply(context, command, result);
-
-        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => owner._machine.Query(query, result);
-
-        public void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
-            owner._machine.Query(context, query, result);
-
-        public string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery) =>
-            owner._machine.WhyDenied(grant, command, isQuery);
-
-        public void Snapshot(IBufferWriter<byte> destination) => owner._machine.Snapshot(destination);
-
-        public void Restore(ReadOnlySpan<byte> snapshot) => owner._machine.Restore(snapshot);
-
-        public void Restore(Stream snapshot) => owner._machine.Restore(snapshot);
-
-        public Digest Digest() => owner._machine.Digest();
-    }
-
-    private sealed class StoredRecorder(Transcript owner, IStoredMachine stored) : Recorder(owner), IStoredMachine
-    {
-        public EntryStore Store => stored.Store;
-
-        public void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
-        {
-        }
-    }
-
-    /// <summary>Collects a result, while reporting to the state machine the same remaining capacity as a replica would.</summary>
-    private sealed class CopiedResult(IResultWriter real, ArrayBufferWriter<byte> copy) : IResultWriter
-    {
-        public int Room => real.Room;
-
-        public void GiveUp() => real.GiveUp();
-
-        public void Advance(int count) => copy.Advance(count);
-
-        public Memory<byte> GetMemory(int sizeHint = 0) => copy.GetMemory(sizeHint);
-
-        public Span<byte> GetSpan(int sizeHint = 0) => copy.GetSpan(sizeHint);
+        var answer = Explanations.OfResult(_machine, command, result);
+        _lines.WriteLine($"{_running}\t{answer}\t{Digest.Of(result)}\t{rows}\t{changes}");
     }
 }

@@ -32,11 +32,20 @@ public sealed record NodeSettings
     /// <summary>Where blocks and the safety record are kept.</summary>
     public required string DataDirectory { get; init; }
 
+    /// <summary>Where all committed blocks are kept for audits; null: they are only pruned.</summary>
+    internal string? ArchiveDirectory { get; init; }
+
+    /// <summary>The public keys that may read backups from this replica, besides those of the replicas.</summary>
+    internal IReadOnlyList<string> BackupKeys { get; init; } = [];
+
     /// <summary>The file that the replica's steps are written to, for <c>hotstuff replay</c>; null: none.</summary>
     public string? RecordFile { get; init; }
 
     /// <summary>The file of a <see cref="RehearsalPlan"/>; null for normal operation.</summary>
     internal string? RehearsalFile { get; init; }
+
+    /// <summary>The file of an <see cref="OfflinePlan"/>; null for normal operation.</summary>
+    internal string? OfflineFile { get; init; }
 
     /// <summary>
     /// The total size of all copies of a block, in bytes, above which batches are disseminated to all replicas; 0 for never.
@@ -137,8 +146,11 @@ public sealed record NodeSettings
         NextEpochFile = read.OptionalFile("next-epoch-file"),
         MovedTo = ReadMovedTo(read),
         DataDirectory = read.File("data-directory"),
+        ArchiveDirectory = read.OptionalFile("archive-directory"),
+        BackupKeys = read.PublicKeys("backup-keys"),
         RecordFile = read.OptionalFile("record-file"),
         RehearsalFile = read.OptionalFile("rehearsal-file"),
+        OfflineFile = read.OptionalFile("offline-file"),
         WarmUp = read.Duration("warm-up", "0 ms", "10 m"),
         Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
         State = new StateSettings(read.OneOf("state.store", "memory", "disk") == "disk", read.Bytes("state.cache", "8 MiB", "1024 GiB")),

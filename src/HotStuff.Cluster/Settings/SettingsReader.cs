@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using HotStuff.Consensus;
 using HotStuff.Signer;
 
 namespace HotStuff.Cluster;
@@ -99,15 +100,20 @@ internal sealed class SettingsReader(Config config)
         Units.TryParseBytes(Raw(key), out var bytes, out _) && bytes == 0 ? null : Bytes(key, min, max, OrZero);
 
     /// <summary>A list of host:port, each with an IPv6 address in brackets.</summary>
-    public IReadOnlyList<string> EndPoints(string key)
-    {
-        var value = Value(key);
-        var texts = value.IsArray() ? value.GetStringList() : [value.GetString() ?? ""];
-        return [.. texts.SelectMany(HostNames.Split).Select(text =>
-            HostNames.TryParseEndPoint(text, out var host, out var port, out var problem)
-                ? HostNames.WithPort(host, port)
-                : throw Refused(key, text, "host:port for each seed", problem))];
-    }
+    public IReadOnlyList<string> EndPoints(string key) =>
+    [
+        .. Items(key).Select(text => HostNames.TryParseEndPoint(text, out var host, out var port, out var problem)
+            ? HostNames.WithPort(host, port)
+            : throw Refused(key, text, "host:port for each seed", problem)),
+    ];
+
+    /// <summary>A list of Ed25519 public keys, returned in lower case.</summary>
+    public IReadOnlyList<string> PublicKeys(string key) =>
+    [
+        .. Items(key).Select(text => text.Length == 2 * SegmentProof.KeySize && text.All(char.IsAsciiHexDigit)
+            ? text.ToLowerInvariant()
+            : throw Refused(key, text, "public keys as hotstuff client-key prints them")),
+    ];
 
     /// <summary>
     /// Creates the one-line error for a key below <c>hotstuff</c>. <paramref name="problem"/> is an optional relative clause.
@@ -119,6 +125,10 @@ internal sealed class SettingsReader(Config config)
     }
 
     public string? OptionalText(string key) => Raw(key) is { Length: > 0 } value ? value : null;
+
+    /// <summary>The items of a list, or of a text with commas.</summary>
+    private IEnumerable<string> Items(string key) =>
+        (Value(key) is var value && value.IsArray() ? value.GetStringList() : [value.GetString() ?? ""]).SelectMany(HostNames.Split);
 
     private string Raw(string key)
     {

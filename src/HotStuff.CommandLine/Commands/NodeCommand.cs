@@ -30,6 +30,9 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<string?> _state = NewOption.OptionalChoice(
         "--state", "Where the state is stored (hotstuff.state.store)", "PLACE", "memory", "disk");
 
+    private readonly Option<string?> _archive = NewOption.OptionalText(
+        "--archive", "Keeps all committed blocks in this directory, for hotstuff audit (hotstuff.archive-directory)", "DIR");
+
     private readonly Option<string?> _record = NewOption.OptionalText(
         "--record", "Records the replica's protocol steps in a file, for hotstuff replay (hotstuff.record-file)", "FILE");
 
@@ -44,7 +47,7 @@ internal sealed class NodeCommand : HostCommand
             "node", "Runs one replica until SIGTERM or Ctrl-C. Every setting can also be given as an environment variable (HOTSTUFF__...).")
     {
         _extension = extension;
-        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _record])
+        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _archive, _record])
             Options.Add(option);
         // Hidden options, used by the commands that start replicas.
         foreach (var option in (Option[])[_logFile, _parentPipe, _ownSession, .. extension?.Options ?? []])
@@ -129,6 +132,7 @@ internal sealed class NodeCommand : HostCommand
         Set("hotstuff.moved-to", _movedTo);
         Set("hotstuff.data-directory", _data);
         Set("hotstuff.state.store", _state);
+        Set("hotstuff.archive-directory", _archive);
         Set("hotstuff.record-file", _record);
         Set("hotstuff.log-file.path", _logFile);
         return keys;

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.ComponentModel;
-using System.Diagnostics;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 
@@ -31,12 +29,10 @@ internal sealed class RehearseCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        string[] programs = [arguments.GetRequiredValue(_old), arguments.GetRequiredValue(_new)];
-        if (Array.Find(programs, program => !File.Exists(program)) is { } missing)
-            throw ProblemException.Usage($"there is no program '{missing}'; pass the path of its .dll or executable");
+        ServiceProgram[] programs = [new(arguments.GetRequiredValue(_old)), new(arguments.GetRequiredValue(_new))];
         var (genesis, data) = (Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Path.GetFullPath(arguments.GetRequiredValue(_data)));
         Genesis.Load(genesis);
-        if (!RehearsalPlan.HasStore(data))
+        if (!OfflineState.HasStore(data))
             throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory");
 
         var folder = Directory.CreateTempSubdirectory("hotstuff-rehearsal-");
@@ -44,7 +40,7 @@ internal sealed class RehearseCommand : HostCommand
         {
             var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, Path.Combine(folder.FullName, name)));
             foreach (var (program, plan) in programs.Zip(plans))
-                await RunAsync(Path.GetFullPath(program), plan, folder.FullName, cancellationToken);
+                await RunAsync(program, plan, folder.FullName, cancellationToken);
             var (isSame, verdict) = Transcript.Compare(File.ReadLines(plans[0].TranscriptFile), File.ReadLines(plans[1].TranscriptFile));
             Console.Out.WriteLine(isSame ? verdict : throw new ProblemException(verdict));
             return ExitCode.Ok;
@@ -55,38 +51,17 @@ internal sealed class RehearseCommand : HostCommand
         }
     }
 
-    private static async Task RunAsync(string program, RehearsalPlan plan, string folder, CancellationToken cancellation)
+    private static async Task RunAsync(ServiceProgram program, RehearsalPlan plan, string folder, CancellationToken cancellation)
     {
         var planFile = Path.Combine(folder, "plan.json");
         plan.Save(planFile);
-        var start = program.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) ? new ProcessStartInfo("dotnet", [program]) : new(program);
-        (start.WorkingDirectory, start.RedirectStandardOutput, start.RedirectStandardError) = (folder, true, true);
-        start.Environment[RehearsalPlan.Variable] = planFile;
-        // An application may resolve its client before it starts the host, and the client reads this file.
-        start.Environment["HOTSTUFF__GENESIS_FILE"] = plan.GenesisFile;
-        start.Environment["DOTNET_CONTENTROOT"] = Path.GetDirectoryName(program);
-        using var process = Start(start, program);
-        await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
-        var (output, errors) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
-        await process.WaitForExitAsync(cancellation);
-        if (process.ExitCode == 0 && File.Exists(plan.TranscriptFile))
+        var (exitCode, lines) = await program.RunAsync(RehearsalPlan.Variable, planFile, plan.GenesisFile, cancellation);
+        if (exitCode == 0 && File.Exists(plan.TranscriptFile))
             return;
-        var lines = $"{await errors}\n{await output}".Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var name = program.FullPath;
         throw new ProblemException(Array.Exists(lines, line => line.Contains("rehearsal", StringComparison.OrdinalIgnoreCase)
             && !line.Contains(folder, StringComparison.Ordinal) && !line.StartsWith("at ", StringComparison.Ordinal))
-            ? $"{program} does not support rehearse: build it with HotStuff.Hosting of format 3 or later (see docs/compatibility.md)"
-            : $"{program} failed to replay the blocks (exit code {process.ExitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
-    }
-
-    private static Process Start(ProcessStartInfo start, string program)
-    {
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception problem)
-        {
-            throw new ProblemException($"{program} cannot be started: {problem.Message}", problem);
-        }
+            ? $"{name} does not support rehearse: build it with HotStuff.Hosting of format 3 or later (see docs/compatibility.md)"
+            : $"{name} failed to replay the blocks (exit code {exitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
     }
 }

@@ -64,4 +64,10 @@ internal static partial class ReplicaMessages
 
     [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
     public static partial void SettingIgnored(this ILogger log, string setting);
+
+    [LoggerMessage(
+        30,
+        LogLevel.Warning,
+        "the chain's history has changed: epoch {Epoch} began with a salvage or a restore, so completed commands may be lost")]
+    public static partial void HistoryChanged(this ILogger log, long epoch);
 }

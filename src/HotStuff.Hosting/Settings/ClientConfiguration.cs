@@ -3,13 +3,18 @@ using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Typed;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace HotStuff.Hosting;
 
 /// <summary>Creates the options of a host's client.</summary>
 internal sealed class ClientConfiguration(
-    IOptions<HotStuffClientOptions> options, ReplicaConfiguration replica, IHostEnvironment environment, StartFailure failure)
+    IOptions<HotStuffClientOptions> options,
+    ReplicaConfiguration replica,
+    IHostEnvironment environment,
+    StartFailure failure,
+    ILogger<HotStuffClient> log)
 {
     /// <exception cref="SettingsException">A value is wrong.</exception>
     /// <exception cref="ConfigurationProblemException">The genesis file cannot be read.</exception>
@@ -46,6 +51,7 @@ internal sealed class ClientConfiguration(
             ConnectTimeout = given.ConnectTimeout ?? defaults.ConnectTimeout,
             Gateways = given.Gateways ?? defaults.Gateways,
             PreferredGateway = given.PreferredGateway ?? defaults.PreferredGateway,
+            HistoryChanged = epoch => log.HistoryChanged(epoch.Number),
         };
         return read.Problem() is { } wrong ? throw new SettingsException($"{ClientSection.Name}:{wrong}") : read;
     }

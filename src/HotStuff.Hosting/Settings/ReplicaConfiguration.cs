@@ -106,6 +106,7 @@ internal sealed class ReplicaConfiguration(
         KeyFile = FromContentRoot(settings.KeyFile),
         NextEpochFile = FromContentRoot(settings.NextEpochFile),
         DataDirectory = FromContentRoot(settings.DataDirectory),
+        ArchiveDirectory = FromContentRoot(settings.ArchiveDirectory),
         RecordFile = FromContentRoot(settings.RecordFile),
         Signer = new SignerSettings(FromContentRoot(settings.Signer.Address), FromContentRoot(settings.Signer.TokenFile)),
         Ops = settings.Ops with { SecretFile = FromContentRoot(settings.Ops.SecretFile) },

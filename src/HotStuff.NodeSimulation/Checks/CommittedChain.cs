@@ -35,6 +35,14 @@ internal sealed class CommittedChain(NodeWorld world)
         LastCommands = block.IsEmpty || block.Height < LastCommands ? LastCommands : block.Height;
     }
 
+    /// <summary>Forgets the blocks above a height, which all replicas have lost.</summary>
+    public void RollBackTo(Height height)
+    {
+        for (; Height > height; Height = new Height(Height.Number - 1))
+            _blocks.Remove(Height);
+        LastCommands = LastCommands < height ? LastCommands : height;
+    }
+
     public void Accused(SimulatedNode accuser, Evidence evidence)
     {
         if (!accuser.IsByzantine && !world.Nodes[evidence.Culprit.Index].IsByzantine)

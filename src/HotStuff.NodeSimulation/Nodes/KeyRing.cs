@@ -3,7 +3,7 @@ using HotStuff.Configuration;
 namespace HotStuff.NodeSimulation;
 
 /// <summary>The keys that a replica has had, which stand in for its key files. It signs with one of them.</summary>
-internal sealed class KeyRing(List<ReplicaSigner> all, ReplicaSigner current) : IEpochSigner
+internal sealed class KeyRing(List<ReplicaSigner> all, ReplicaSigner current, Func<Action<byte[]>?> observer) : IEpochSigner
 {
     public ReplicaId Replica => current.Replica;
 
@@ -12,9 +12,15 @@ internal sealed class KeyRing(List<ReplicaSigner> all, ReplicaSigner current) : 
     public bool HasKeysOf(Validator validator) => current.HasKeysOf(validator);
 
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last) =>
-        all.Find(keys => keys.HasKeysOf(validator)) is { } found ? new KeyRing(all, found) : null;
+        all.Find(keys => keys.HasKeysOf(validator)) is { } found ? new KeyRing(all, found, observer) : null;
 
-    public Signature SignShare(ReadOnlySpan<byte> statement) => current.SignShare(statement);
+    public Signature SignShare(ReadOnlySpan<byte> statement) => current.SignShare(Show(statement));
 
-    public Signature Sign(ReadOnlySpan<byte> statement) => current.Sign(statement);
+    public Signature Sign(ReadOnlySpan<byte> statement) => current.Sign(Show(statement));
+
+    private ReadOnlySpan<byte> Show(ReadOnlySpan<byte> statement)
+    {
+        observer()?.Invoke(statement.ToArray());
+        return statement;
+    }
 }

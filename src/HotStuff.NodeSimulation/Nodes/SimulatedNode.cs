@@ -39,6 +39,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
 
     public bool IsByzantine { get; set; }
 
+    /// <summary>Receives each statement that the replica signs.</summary>
+    public Action<byte[]>? Signing { get; set; }
+
     public bool HasLeft { get; private set; }
 
     public NodeSettings Settings { get; } = world.Plan.SettingsOf(firstKeys.Replica);
@@ -116,7 +119,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         string? failure;
         try
         {
-            var signer = new KeyRing(Keys, Keys[0]);
+            var signer = new KeyRing(Keys, Keys[0], () => Signing);
             Func<Replica, EffectFilter>? misbehave = Behaviour is null ? null : Misbehave;
             var node = await ReplicaNode.StartCheckedAsync(
                 environment, _ => { }, Settings, world.Genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);

@@ -9,6 +9,7 @@ namespace HotStuff.NodeSimulation;
 /// <summary>Injects one planned fault. Each kind is a method, which begins the fault and schedules its end.</summary>
 internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 {
+    public const string Disaster = "disaster";
     public const string Clock = "clock";
     public const string Absence = "absence";
 
@@ -40,6 +41,8 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
         ("upgrade", Timing.Once, one => one.Upgrade()),
         ("salvage", Timing.Once, one => one.Salvage()),
+        ("backup", Timing.Once, one => one.BackUp()),
+        (Disaster, Timing.Once, _ => { }),
     ];
 
     private static readonly FrozenSet<string> SyncResponses =
@@ -281,6 +284,9 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
             Victim.Drive = backup;
         });
     }
+
+    /// <summary>Only f replicas may lose their disks, and the fault <c>restore</c> has the same victims.</summary>
+    private void BackUp() => new BackupOperator(world).Seed(ToleratesVictim ? Victim : null, after: fault.Duration / 2);
 
     /// <summary>The offsets stay within the chain's tolerance. With this kind of fault, the clocks also run at different rates.</summary>
     private void SetClock()

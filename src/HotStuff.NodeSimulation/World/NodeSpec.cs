@@ -55,6 +55,7 @@ internal static class Checks
     public const string ProofsAreTrue = nameof(ProofsAreTrue);
     public const string Rights = nameof(Rights);
     public const string ShownTruly = nameof(ShownTruly);
+    public const string Restores = nameof(Restores);
     public const string Bounded = nameof(Bounded);
     public const string Invariant = nameof(Invariant);
     public const string Replayable = nameof(Replayable);

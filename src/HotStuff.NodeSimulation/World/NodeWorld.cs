@@ -21,6 +21,7 @@ internal sealed class NodeWorld
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
     private readonly Dice _dice;
     private readonly TimeSpan _recoveryBound;
+    private TimeSpan _deadline;
     private NodeViolation? _violation;
     private string _waitingFor = "the faults to end";
     private int _machines;
@@ -31,6 +32,7 @@ internal sealed class NodeWorld
         _recoveryBound = spec.RecoveryBound;
         IsTraced = isTraced;
         Plan = NodePlan.Draw(_dice.Fork(), spec);
+        _deadline = Plan.Healed + _recoveryBound;
         Network = new SimulatedNetwork(Agenda, Plan, _dice.Fork());
         Operator = new Operator(this, NewProcess("operator"));
         Chain = new CommittedChain(this);
@@ -151,7 +153,7 @@ internal sealed class NodeWorld
     {
         try
         {
-            if (!Agenda.RunNext(until: Plan.Healed + _recoveryBound) || Agenda.Events > MaxEvents)
+            if (!Agenda.RunNext(until: _deadline) || Agenda.Events > MaxEvents)
                 Fail(Checks.Recovers, $"{(Agenda.Now - Plan.Healed).TotalSeconds:0} s after the faults, still waiting for {_waitingFor}");
         }
         catch (Exception exception)
@@ -179,6 +181,13 @@ internal sealed class NodeWorld
         Workload.Verify();
         if (Plan.IsWatched && !Operator.Epochs.Any(epoch => epoch.Limits.PagedCheckpoints))
             Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
+        if (Plan.Faults.Any(fault => fault.Kind == NodeFaults.Disaster))
+        {
+            _waitingFor = "the chain to be restored";
+            _deadline = Agenda.Now + _recoveryBound;
+            await new Disaster(this).RunAsync(missing => WaitAsync(judge, missing));
+        }
+
         Count("blocks", Chain.Height.Number);
         Count("epochs", Operator.Epochs.Count - 1);
     }

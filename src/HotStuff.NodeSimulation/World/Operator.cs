@@ -129,8 +129,10 @@ internal sealed class Operator
             .MaxBy(certificate => certificate?.Step);
         var view = Consensus.Salvage.ViewAt(_process.Time.GetUtcNow());
         if (highest is not null)
-            await ChangeAsync("a salvage", NextEpoch.Draft(Current, salvage: new Salvage(view, highest)));
+            await SalvageAsync(new Salvage(view, highest));
     });
+
+    public Task SalvageAsync(Salvage decision) => _process.Run(() => ChangeAsync("a salvage", NextEpoch.Draft(Current, salvage: decision)));
 
     private static ClientKey NewClientKey(SimulatedProcess process) => new(Signatures.Ed25519Keys.Import(process.RandomBytes(32)));
 

@@ -7,7 +7,7 @@ namespace HotStuff.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotStream : Stream
 {
-    private readonly ISnapshotStore _store;
+    private readonly Func<int, ReadOnlyMemory<byte>?> _readChunk;
     private readonly SnapshotManifest _manifest;
     private ReadOnlyMemory<byte> _piece;
     private int _next;
@@ -16,8 +16,14 @@ public sealed class SnapshotStream : Stream
     private int _skipped;
 
     internal SnapshotStream(ISnapshotStore store, SnapshotManifest manifest, long start)
+        : this(chunk => store.ReadChunk(manifest.Digest, chunk) is { } bytes ? bytes : default(ReadOnlyMemory<byte>?), manifest, start)
     {
-        _store = store;
+    }
+
+    /// <summary><paramref name="readChunk"/> is called for consecutive chunks, and returns null for a corrupt one.</summary>
+    internal SnapshotStream(Func<int, ReadOnlyMemory<byte>?> readChunk, SnapshotManifest manifest, long start)
+    {
+        _readChunk = readChunk;
         _manifest = manifest;
         _next = (int)(start / manifest.ChunkBytes);
         _skipped = (int)(start % manifest.ChunkBytes);
@@ -53,7 +59,7 @@ public sealed class SnapshotStream : Stream
         {
             if (_next >= _manifest.Chunks.Length)
                 return 0;
-            _piece = (_store.ReadChunk(_manifest.Digest, _next) ?? throw Broken()).AsMemory(_skipped);
+            _piece = (_readChunk(_next) ?? throw Broken())[_skipped..];
             _next++;
             _skipped = 0;
         }

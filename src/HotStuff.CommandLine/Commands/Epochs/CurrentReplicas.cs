@@ -39,6 +39,13 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     /// <summary>Whether an option names the genesis file.</summary>
     public bool IsGiven(ParseResult arguments) => arguments.IsGiven(_genesis) || arguments.IsGiven(_directory);
 
+    /// <summary>Null if the genesis file is named instead.</summary>
+    public ClusterDirectory? LocalCluster(ParseResult arguments) =>
+        arguments.GetValue(_genesis) is null ? new ClusterDirectory(arguments.GetRequiredValue(_directory)) : null;
+
+    public string GenesisFile(ParseResult arguments) =>
+        LocalCluster(arguments)?.GenesisFile ?? Path.GetFullPath(arguments.GetValue(_genesis)!);
+
     public ClientOptions Read(ParseResult arguments, Genesis? genesis = null) => new()
     {
         Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -12,6 +13,8 @@ internal sealed class EpochSalvageCommand : HostCommand
 {
     private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _out = DraftFile.Option();
+    private readonly Option<string?> _backup = NewOption.OptionalText(
+        "--backup", "After hotstuff restore --lost-chain: continues from this backup, whatever the replicas report", "FILE");
 
     public EpochSalvageCommand()
         : base(
@@ -20,7 +23,7 @@ internal sealed class EpochSalvageCommand : HostCommand
             + "when too many replicas have lost their last writes to recover on their own.")
     {
         _current.AddTo(this);
-        Add(_out);
+        Add(_out, _backup);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
@@ -46,11 +49,15 @@ internal sealed class EpochSalvageCommand : HostCommand
         }
 
         var verifier = MessageVerifier.Create(current, status.Epochs?.End);
-        var from = replicas.Select(replica => replica.HighestCertified).OfType<QuorumCertificate>()
+        // After a restore, a faulty replica could report a certificate whose blocks are lost.
+        var offered = arguments.GetValue(_backup) is { } backup
+            ? [CertificateIn(backup, _current.Read(arguments).Genesis, current.Epoch)]
+            : replicas.Select(replica => replica.HighestCertified);
+        var from = offered.OfType<QuorumCertificate>()
             .OrderByDescending(certificate => certificate.Step)
             .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null)
             ?? throw new ProblemException("no replica has a certified block of this epoch");
-        var next = NextEpoch.Draft(current, salvage: new Salvage(Salvage.ViewAt(TimeProvider.System.GetUtcNow()), from));
+        var next = NextEpoch.Draft(current, salvage: new Salvage(ViewAbove(replicas), from));
         next.Save(file);
 
         foreach (var replica in replicas)
@@ -71,5 +78,23 @@ internal sealed class EpochSalvageCommand : HostCommand
             "Later blocks that too few replicas still have are lost, even if clients received results for them. "
             + "Have the epoch approved and submit it.");
         return ExitCode.Ok;
+    }
+
+    private static QuorumCertificate CertificateIn(string file, Genesis genesis, Epoch current)
+    {
+        using var stream = File.OpenRead(file);
+        var backup = new Backup(stream, file, genesis);
+        return backup.Epochs.Latest.Epoch == current
+            ? backup.Certificate
+            : throw new ProblemException($"{file} is of epoch {backup.Epochs.Latest.Epoch.Number}, but the chain is in {current.Number}");
+    }
+
+    /// <summary>The floor of a restored replica is the time of its restore, on a clock that may be ahead of this one.</summary>
+    private static View ViewAbove(List<NodeStatus> replicas)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        // A faulty replica must not use up the views.
+        var plausible = replicas.Select(replica => replica.Floor).OfType<View>().Where(floor => floor < Salvage.ViewAt(now.AddDays(1)));
+        return plausible.Select(floor => floor.Plus(2)).Append(Salvage.ViewAt(now)).Max();
     }
 }

@@ -1,0 +1,36 @@
+using System.Globalization;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster;
+
+/// <summary>A file of an archive, which is named after its first block (docs/audit.md, "Files").</summary>
+/// <param name="Path">The path.</param>
+/// <param name="First">The height of its first block.</param>
+/// <param name="IsOpen">Whether the replica still appends to it, so that its last record may be incomplete.</param>
+internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
+{
+    public const string FileType = "archive";
+
+    private const string Open = ".open";
+    private const string Finished = ".blocks";
+
+    public string FinishedPath => System.IO.Path.ChangeExtension(Path, Finished);
+
+    public static ArchiveFile New(string directory, Height first) =>
+        new(System.IO.Path.Combine(directory, first.Number.ToString("d12", CultureInfo.InvariantCulture) + Open), first, IsOpen: true);
+
+    /// <summary>The files of one directory, by height.</summary>
+    public static List<ArchiveFile> In(string directory) =>
+        [.. Directory.EnumerateFiles(directory).Select(TryParse).OfType<ArchiveFile>().OrderBy(file => file.First).ThenBy(file => file.IsOpen)];
+
+    /// <summary>An archive's directory, followed by the subdirectories in which it continues after the chain has abandoned blocks.</summary>
+    public static List<string> BranchesOf(string archive) =>
+        [archive, .. Enumerable.Range(1, int.MaxValue).Select(number => Branch(archive, number)).TakeWhile(Directory.Exists)];
+
+    public static string Branch(string archive, int number) => System.IO.Path.Combine(archive, $"branch-{number}");
+
+    private static ArchiveFile? TryParse(string path) => System.IO.Path.GetExtension(path) is (Open or Finished) and var extension
+        && long.TryParse(System.IO.Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var first)
+            ? new ArchiveFile(path, new Height(first), extension == Open)
+            : null;
+}

@@ -1,0 +1,93 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>An unverified record of an archive. <paramref name="Block"/> is set for a committed block.</summary>
+internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Content, Block? Block, string File);
+
+/// <summary>
+/// Reads the blocks of archives in order and without gaps, with the records between them. The last directory decides where the history
+/// ends. Earlier directories supply only the blocks that later ones lack.
+/// </summary>
+internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesis, Height first)
+{
+    private readonly List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
+    private readonly HistoryProofs _decoder = new(genesis);
+
+    /// <summary>The height of the next block.</summary>
+    public Height Next { get; private set; } = first;
+
+    /// <exception cref="StoreException">A block is missing or unreadable.</exception>
+    public IEnumerable<ArchivedRecord> ReadAll() => _directories.Exists(directory => ArchiveFile.In(directory).Count > 0)
+        ? Read(_directories.Count - 1, end: null)
+        : throw new StoreException($"{_directories[^1]} has no archive files");
+
+    /// <summary>Reads up to, but excluding, the block at <paramref name="end"/>.</summary>
+    private IEnumerable<ArchivedRecord> Read(int directory, Height? end)
+    {
+        var files = directory < 0 ? [] : ArchiveFile.In(_directories[directory]).FindAll(file => !(file.First >= end));
+        foreach (var (index, file) in files.Index())
+        {
+            if (files.ElementAtOrDefault(index + 1)?.First <= Next)
+                continue;
+            foreach (var record in (file.First > Next ? Read(directory - 1, file.First) : []).Concat(Read(file, end)))
+                yield return record;
+        }
+
+        if (!(Next < end))
+            yield break;
+        if (directory < 0)
+            throw new StoreException($"block {Next.Number} is missing: the archive continues with block {end!.Value.Number}");
+        foreach (var record in Read(directory - 1, end))
+            yield return record;
+    }
+
+    private IEnumerable<ArchivedRecord> Read(ArchiveFile file, Height? end)
+    {
+        using var stream = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 64 * 1024);
+        var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
+        // A replica that has just created the file has not written its header yet.
+        if (file.IsOpen && stream.Length == 0)
+            yield break;
+        records.CheckHeader(genesis.ChainId);
+        var height = file.First;
+        for (var offset = records.Start; ReadRecord(file, records, offset, height) is var (record, block); offset = record.Next)
+        {
+            if (block?.Height >= end)
+                yield break;
+            var isNew = height >= Next;
+            height = block?.Height.Next ?? height;
+            if (!isNew)
+                continue;
+            Next = height;
+            yield return new ArchivedRecord(record.Kind, record.Content, block, file.Path);
+        }
+    }
+
+    /// <summary>Null at the end of the file.</summary>
+    private (FileRecord, Block?)? ReadRecord(ArchiveFile file, RecordFile records, long offset, Height height)
+    {
+        try
+        {
+            switch (records.TryRead(offset))
+            {
+                case null:
+                    return file.IsOpen ? null : throw records.Truncated();
+                case { Kind: RecordKind.End } end:
+                    return end.Next == records.Length ? null : throw records.Altered(offset, "there is data after the end");
+                case { Kind: RecordKind.Block } record:
+                    return _decoder.DecodeBlock(record.Content) is { } block && block.Height == height
+                        ? (record, block)
+                        : throw records.Altered(offset, "the block does not match its digest or its height");
+                case { } record:
+                    return (record, null);
+            }
+        }
+        catch (StoreException problem)
+        {
+            throw new StoreException($"block {height.Number} cannot be read: {problem.Message}", problem);
+        }
+    }
+}

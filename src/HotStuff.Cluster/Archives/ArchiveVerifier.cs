@@ -1,0 +1,161 @@
+using HotStuff.Consensus;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>Receives the verified history, in order. A checkpoint comes some time after its block.</summary>
+internal interface IHistoryConsumer
+{
+    void Committed(Block block);
+
+    void Certified(CheckpointCertificate checkpoint);
+}
+
+/// <summary>Verifies the records of an archive, and passes on each block once it is proven to be committed.</summary>
+/// <remarks>
+/// A valid QC covers all earlier blocks through their hashes, so one signature is verified per window of blocks. The others are verified
+/// only to find the first altered block.
+/// </remarks>
+internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistoryConsumer consumer)
+{
+    /// <summary>The most uncommitted blocks in one commit proof.</summary>
+    public const int MaxUncommitted = 8;
+
+    private const int WindowBlocks = 256;
+    private const long WindowBytes = 4 * 1024 * 1024;
+
+    // A replica stops voting long before it has this many uncommitted blocks.
+    private const long MaxUnprovenBytes = 1024 * 1024 * 1024;
+
+    private readonly List<(Block Block, string File)> _unproven = [];
+    private readonly List<Block> _uncommitted = [];
+    private (int Blocks, long Bytes) _window;
+
+    /// <summary>The last block that is proven to be committed.</summary>
+    public Block Proven { get; private set; } = start;
+
+    private Block Last => _unproven is [.., var (last, _)] ? last : Proven;
+
+    /// <exception cref="StoreException">The record is invalid.</exception>
+    public void Take(ArchivedRecord record)
+    {
+        var isValid = record.Kind switch
+        {
+            RecordKind.Block => TakeBlock(record.Block!, record.File),
+            RecordKind.Handover => TakeHandover(record.Content),
+            RecordKind.Checkpoint => TakeCheckpoint(record.Content),
+            RecordKind.UncommittedBlock => TakeUncommitted(record.Content),
+            RecordKind.Certificate => TakeCommitProof(record.Content),
+            _ => false,
+        };
+        if (isValid)
+            return;
+        throw FirstAltered() ?? new StoreException(record.Block is { } block
+            ? $"block {block.Height.Number} in {record.File} is altered, or is not of the history that the earlier blocks have"
+            : $"the record of kind {record.Kind} after block {Last.Height.Number} in {record.File} is altered");
+    }
+
+    /// <summary>Returns the number of blocks at the end that lack a commit proof.</summary>
+    public int Finish()
+    {
+        ProveWindow();
+        return FirstAltered() is { } problem ? throw problem : _unproven.Count;
+    }
+
+    private bool TakeBlock(Block block, string file)
+    {
+        var parent = Last;
+        _uncommitted.Clear();
+        _unproven.Add((block, file));
+        var end = proofs.Epochs.Chain.Since(parent.Epoch).FirstOrDefault()?.End.Statement;
+        if (block.Parent != parent.Id)
+            return false;
+        if (block.Height > end?.Height)
+            return block.Id == end.Value.Opening && Prove(block.Height, block.Id);
+        if (block.Epoch != parent.Epoch)
+            return false;
+        _window = (_window.Blocks + 1, _window.Bytes + block.Size);
+        if (_window.Blocks >= WindowBlocks || _window.Bytes >= WindowBytes)
+            ProveWindow();
+        return true;
+    }
+
+    private bool TakeHandover(ReadOnlyMemory<byte> encoded) => proofs.Follow(encoded) is not null
+        // A restart or another archive may repeat it.
+        || (HandoverCodec.TryDecode(encoded) is { } repeated
+            && proofs.Epochs.Chain.Since(repeated.End.Epoch).FirstOrDefault()?.End.Statement == repeated.End.Statement);
+
+    private bool TakeCheckpoint(ReadOnlyMemory<byte> encoded)
+    {
+        if (proofs.VerifyCheckpoint(encoded) is not { } checkpoint
+            || (checkpoint.Height > Proven.Height && !Prove(checkpoint.Height, checkpoint.Statement.Block)))
+        {
+            return false;
+        }
+
+        consumer.Certified(checkpoint);
+        return true;
+    }
+
+    private bool TakeUncommitted(ReadOnlyMemory<byte> encoded)
+    {
+        if (proofs.DecodeBlock(encoded) is not { } block)
+            return false;
+        // A crash may have cut the previous proof short.
+        if (block.Parent == Last.Id)
+            _uncommitted.Clear();
+        var parent = _uncommitted.LastOrDefault(Last);
+        _uncommitted.Add(block);
+        return block.Parent == parent.Id && _uncommitted.Count <= MaxUncommitted;
+    }
+
+    private bool TakeCommitProof(ReadOnlyMemory<byte> encoded)
+    {
+        List<Block> branch = [Last, .. _uncommitted];
+        _uncommitted.Clear();
+        return proofs.VerifyCertificate(encoded) is { } certificate
+            && HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not null
+            && (_unproven.Count == 0 || Prove(Last.Height, Last.Id));
+    }
+
+    private void ProveWindow()
+    {
+        _window = default;
+        for (var count = _unproven.Count - 1; count > 0; count--)
+        {
+            var certificate = _unproven[count].Block.Justify;
+            if (HistoryProofs.CommittedBy(certificate, _unproven[..count].Select(entry => entry.Block), proofs.Epochs.Chain) is not { } block)
+                continue;
+            Prove(proofs.IsValid(certificate) ? block.Height : throw FirstAltered()!, block.Id);
+            return;
+        }
+
+        if (_unproven.Count > 64 * WindowBlocks || _unproven.Sum(entry => (long)entry.Block.Size) > MaxUnprovenBytes)
+            throw FirstAltered() ?? new StoreException($"nothing proves that block {Proven.Height.Next.Number} is committed");
+    }
+
+    /// <summary>Passes on the blocks up to one that is committed. False if the archive has no such block.</summary>
+    private bool Prove(Height height, BlockId id)
+    {
+        var count = _unproven.FindIndex(entry => entry.Block.Height == height && entry.Block.Id == id) + 1;
+        foreach (var (block, _) in _unproven[..count])
+            consumer.Committed(Proven = block);
+        _unproven.RemoveRange(0, count);
+        return count > 0;
+    }
+
+    /// <summary>Finds the first block that the QC in its child does not certify.</summary>
+    private StoreException? FirstAltered()
+    {
+        foreach (var ((block, file), (child, _)) in _unproven.Zip(_unproven.Skip(1)))
+        {
+            var hasCertificate = !child.IsOpening && child.Justify.Statement.Phase != Phase.Status;
+            if (hasCertificate && !proofs.IsValid(child.Justify))
+                return new($"block {block.Height.Number} in {file} has no valid certificate: it or the next block is altered");
+            if (child.Parent != block.Id)
+                return new($"block {block.Height.Number} in {file} is altered, or was abandoned: the next block has another parent");
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,132 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Copies a replica's committed blocks to its archive, with the certificates that prove them. One thread calls it, and any thread may read
+/// <see cref="PrunableBelow"/>.
+/// </summary>
+internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore store, KnownEpochs epochs, Action<string> warn)
+    : IDisposable
+{
+    private const long StepBytes = 4 * 1024 * 1024;
+
+    private ArchiveAppender? _files;
+    private Height _checkpointed;
+    private Height _proven;
+    private long _prunableBelow;
+
+    /// <summary>A file is finished once it has this size.</summary>
+    public long FileBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>The archive durably holds all blocks of the store below this height.</summary>
+    public Height PrunableBelow => new(Volatile.Read(ref _prunableBelow));
+
+    private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis);
+
+    /// <summary>Copies some blocks, and returns whether there are more.</summary>
+    /// <exception cref="StoreException">The archive cannot be written, or is of another chain.</exception>
+    public bool Step()
+    {
+        try
+        {
+            var (committed, before) = (store.CommittedHeight, Files.OpenBytes);
+            if (IsAbandoned(committed))
+                BeginBranch();
+            var bytes = 0L;
+            while (bytes < StepBytes && !(Files.Last?.Height >= committed) && AppendNext() is { } block)
+                bytes += block.Size;
+            if (Files.OpenBytes > 0)
+                AppendCertificates(Files.Last!, isIdle: Files.Last!.Height == committed);
+            if (Files.OpenBytes != before || PrunableBelow == default)
+                Files.Flush();
+            Volatile.Write(ref _prunableBelow, Math.Min(Files.Last?.Height.Number ?? 0, committed.Number));
+            return bytes >= StepBytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StoreException($"the archive in {directory} cannot be written: {e.Message}", e);
+        }
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            _files?.Dispose();
+        }
+        catch (IOException)
+        {
+            // A step has failed on a full disk. The next start writes the buffered records again.
+        }
+    }
+
+    /// <summary>Whether a salvage or a restore has dropped archived blocks. Both begin an epoch, which shows it at a lower height.</summary>
+    private bool IsAbandoned(Height committed) => Files.Last is { } last
+        && store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored
+        && (stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch);
+
+    private void BeginBranch()
+    {
+        var branch = ArchiveFile.Branch(directory, ArchiveFile.BranchesOf(directory).Count);
+        warn($"the chain has abandoned archived blocks up to height {Files.Last!.Height.Number}, so the archive continues in {branch}");
+        Files.Finish();
+        _files = new ArchiveAppender(branch, genesis);
+        _checkpointed = _proven = default;
+    }
+
+    private Block? AppendNext()
+    {
+        var (next, oldest) = ((Files.Last?.Height ?? Height.Genesis).Next, store.OldestHeight);
+        if (store.FindCommitted(next < oldest ? oldest : next) is not { } block)
+            return null;
+        if (block.Height != next && (Files.Last is not null || ArchiveFile.BranchesOf(directory).Count == 1))
+            warn($"the archive lacks the blocks {next.Number} to {oldest.Number - 1}, because this replica does not have them");
+        if (block.Height != next || Files.OpenBytes >= FileBytes)
+            Files.Finish();
+        Files.Append(block, block.IsOpening ? store.Handovers[(int)block.Epoch.Number - 1] : null);
+        return block;
+    }
+
+    private void AppendCertificates(Block last, bool isIdle)
+    {
+        foreach (var certificate in store.Snapshots.All.Select(snapshot => snapshot.Certificate).OfType<CheckpointCertificate>())
+        {
+            if (certificate.Height <= _checkpointed || certificate.Height > last.Height)
+                continue;
+            Files.Append(RecordKind.Checkpoint, HistoryProofs.Encode(certificate));
+            _checkpointed = certificate.Height;
+        }
+
+        if (isIdle && _proven < last.Height && TryAppendCommitProof(last))
+            _proven = last.Height;
+    }
+
+    /// <summary>
+    /// Later blocks prove that a block is committed. On an idle chain these are empty and uncommitted, so the archive would lack them.
+    /// </summary>
+    private bool TryAppendCommitProof(Block last)
+    {
+        var above = store.Uncommitted();
+        foreach (var certificate in above.Select(block => block.Justify).Append(store.LastCertificate).Append(store.LoadRecord()?.HighQc))
+        {
+            List<Block> branch = [];
+            var id = certificate?.Block;
+            while (branch.Count < ArchiveVerifier.MaxUncommitted && above.FirstOrDefault(block => block.Id == id) is { IsEmpty: true } next)
+            {
+                branch.Insert(0, next);
+                id = next.Parent;
+            }
+
+            if (id != last.Id || certificate is null || HistoryProofs.CommittedBy(certificate, [last, .. branch], epochs.Chain) is null)
+                continue;
+            branch.ForEach(block => Files.Append(RecordKind.UncommittedBlock, block.Encoded.Span));
+            Files.Append(RecordKind.Certificate, CertificateCodec.Encode(certificate));
+            return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Buffers;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
+internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs, CommandExport? export)
+    : IHistoryConsumer
+{
+    private const int PieceBytes = 256 * 1024;
+
+    // The digests of the snapshots since the last certified one. A certificate comes after its block, and only for some snapshots.
+    private readonly Dictionary<Height, Digest> _snapshots = [];
+    private Height _compared = state.Height;
+
+    public int Checkpoints { get; private set; }
+
+    /// <summary>The height up to which a checkpoint has confirmed the state.</summary>
+    public Height Compared => _compared;
+
+    public void Committed(Block block)
+    {
+        OfflineState.RequireVersion(epochs.Chain.Find(block.Epoch)!, machine);
+        export?.Block = block;
+        try
+        {
+            var results = state.Execute(block);
+            export?.AddDenied(results);
+            if (state.IsSnapshotDue)
+                _snapshots[block.Height] = DigestOfSnapshot(block);
+        }
+        catch (Exception problem) when (problem is not (StoreException or IOException))
+        {
+            throw new StoreException(
+                $"the program fails in block {block.Height.Number}: {PlainText.Of($"{problem.GetType().Name}: {problem.Message}")}", problem);
+        }
+    }
+
+    public void Certified(CheckpointCertificate checkpoint)
+    {
+        if (checkpoint.Height <= _compared)
+            return;
+        if (_snapshots.GetValueOrDefault(checkpoint.Height) != checkpoint.Statement.Snapshot)
+        {
+            throw new StoreException(
+                $"the state at height {checkpoint.Height.Number} differs from the certified checkpoint, and was the same at height "
+                + $"{_compared.Number}: this program is not the one that the replicas ran, or it is not deterministic");
+        }
+
+        foreach (var height in _snapshots.Keys.Where(height => height <= checkpoint.Height).ToList())
+            _snapshots.Remove(height);
+        _compared = checkpoint.Height;
+        Checkpoints++;
+    }
+
+    private Digest DigestOfSnapshot(Block block)
+    {
+        state.MarkSnapshot();
+        using var snapshot = state is { Limits.PagedCheckpoints: true, Stored: { } stored }
+            ? state.BeginSnapshot(new PageIndexSnapshot(stored.Store.Entries, earlier: null), isPaged: true)
+            : state.BeginSnapshot();
+        using var chunks = new ChunkDigests(state.Limits.SnapshotChunkBytes);
+        var piece = new ArrayBufferWriter<byte>();
+        for (var hasMore = true; hasMore; piece.ResetWrittenCount())
+        {
+            hasMore = snapshot.WriteNext(piece, PieceBytes);
+            chunks.Add(piece.WrittenSpan);
+        }
+
+        return SnapshotManifest.Of(block, chunks).Digest;
+    }
+}

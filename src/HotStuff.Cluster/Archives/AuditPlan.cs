@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Text;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>An audit of archives (docs/audit.md). It fails with a <see cref="StoreException"/> that names the first bad block.</summary>
+internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archives) : OfflinePlan(GenesisFile)
+{
+    /// <summary>The backup after whose last committed block the audit begins; null to begin at genesis.</summary>
+    public string? BackupFile { get; init; }
+
+    /// <summary>The height that the archives must prove. Nothing else shows that the newest files are missing.</summary>
+    public long MinHeight { get; init; }
+
+    public string? ExportFile { get; init; }
+
+    /// <summary>Verifies the certificates, but executes nothing.</summary>
+    public string Verify()
+    {
+        var genesis = Genesis.Load(GenesisFile);
+        if (BackupFile is null)
+            return Audit(genesis, new KnownEpochs(genesis, []), start: null, execution: null);
+        using var stream = File.OpenRead(BackupFile);
+        var backup = new Backup(stream, BackupFile, genesis);
+        return Audit(genesis, new KnownEpochs(genesis, backup.Epochs.Since(Epoch.Genesis)), backup.Committed, execution: null);
+    }
+
+    public override string Run(IStateMachine machine)
+    {
+        var genesis = Genesis.Load(GenesisFile);
+        using var file = ExportFile is null ? null : new NewFile(ExportFile);
+        using var export = file is null ? null : new CommandExport(file.Stream, machine);
+        var observed = export is null ? machine : ObservedMachine.Of(machine, export);
+        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, observed);
+        var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
+        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, observed);
+        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, export));
+        file?.Complete();
+        return report;
+    }
+
+    private string Audit(Genesis genesis, KnownEpochs epochs, Block? start, AuditExecution? execution)
+    {
+        start ??= Block.Genesis(genesis.ChainId);
+        var tally = new Tally(execution);
+        var verifier = new ArchiveVerifier(new HistoryProofs(genesis, epochs), start, tally);
+        foreach (var record in new ArchiveReader(Archives, genesis, start.Height.Next).ReadAll())
+            verifier.Take(record);
+        var unproven = verifier.Finish();
+        var last = verifier.Proven;
+        if (last.Height.Number < MinHeight)
+            throw new StoreException($"block {last.Height.Next.Number} is missing or not proven, but the audit must reach {MinHeight}");
+        if (last == start)
+            throw new StoreException($"the archive proves no block after height {start.Height.Number}");
+
+        var report = new StringBuilder();
+        var invariant = CultureInfo.InvariantCulture;
+        report.AppendLine(invariant, $"blocks {start.Height.Next.Number} to {last.Height.Number} are committed: {tally.Commands} commands");
+        report.AppendLine(invariant, $"epochs: {start.Epoch.Number} to {last.Epoch.Number}");
+        tally.Salvages(epochs.Chain).ForEach(line => report.AppendLine(line));
+        if (last.Time is { } time)
+            report.AppendLine(invariant, $"time of the last block: {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+        if (unproven > 0)
+            report.AppendLine(invariant, $"not audited: {unproven} later blocks, whose commit proof is not in the archive yet");
+        report.AppendLine(execution switch
+        {
+            null => "the commands were not executed: name the service's program to compare its state with the checkpoints",
+            { Checkpoints: 0 } => "the commands were executed, but there is no certified checkpoint to compare the state with",
+            _ => $"the state equals all {execution.Checkpoints} certified checkpoints, up to height {execution.Compared.Number}",
+        });
+        return report.ToString();
+    }
+
+    private sealed class Tally(IHistoryConsumer? next) : IHistoryConsumer
+    {
+        private readonly List<(Epoch Epoch, Height Height)> _openings = [];
+
+        /// <summary>Includes retries, which are not executed again.</summary>
+        public long Commands { get; private set; }
+
+        public void Committed(Block block)
+        {
+            Commands += EpochChange.In(block) is null ? block.CommandCount : 0;
+            if (block.IsOpening)
+                _openings.Add((block.Epoch, block.Height));
+            next?.Committed(block);
+        }
+
+        public void Certified(CheckpointCertificate checkpoint) => next?.Certified(checkpoint);
+
+        public List<string> Salvages(EpochChain epochs) =>
+        [
+            .. _openings.Where(opening => epochs.Find(opening.Epoch)!.Salvage is not null).Select(opening =>
+                $"warning: epoch {opening.Epoch.Number} began at height {opening.Height.Number} with a salvage or restore, "
+                + "which may have dropped acknowledged commands"),
+        ];
+    }
+}

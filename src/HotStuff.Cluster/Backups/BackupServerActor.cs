@@ -1,0 +1,81 @@
+using Akka.Actor;
+using Google.Protobuf;
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+using HotStuff.Sync;
+using Kind = HotStuff.ClientProtocol.BackupRequest.Types.Kind;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Reads blocks and snapshots for backups. Each reader has the rate limit and the protection from pruning of a peer that catches up.
+/// </summary>
+internal sealed class BackupServerActor : UntypedActor, IWithTimers
+{
+    private const int MaxBlocksBytes = 256 * 1024;
+
+    private readonly IServedStore _store;
+    private readonly SyncServer _server;
+    private readonly RequestQueues<Serve> _queues;
+
+    private BackupServerActor(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served)
+    {
+        _store = store;
+        _server = new SyncServer(store, limitsIn, _ => MaxBlocksBytes, served);
+        _queues = new RequestQueues<Serve>(serve => serve.Reply(Read(serve.Reader, serve.Request)));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served) =>
+        ActorProps.Of(() => new BackupServerActor(store, limitsIn, served));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Serve serve:
+                if (!_queues.TryAdd(serve.Reader, serve))
+                    serve.Reply(new BackupReply());
+                break;
+            case NewInterval:
+                _queues.BeginInterval();
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+
+        if (_queues.TakeTimer())
+            Timers.StartSingleTimer(nameof(NewInterval), new NewInterval(), BlockServerActor.Interval);
+    }
+
+    private BackupReply Read(ReplicaId reader, BackupRequest request)
+    {
+        var number = WireValues.Height(request.Number);
+        IEnumerable<ReadOnlyMemory<byte>> parts = (request.Kind, WireValues.Digest(request.Subject)) switch
+        {
+            (Kind.Checkpoint, _) when _store.Checkpoint is { } newest => [HistoryProofs.Encode(newest)],
+            (Kind.Blocks, { } head) => Blocks(new SyncRequest.Blocks(new BlockId(head), number, MaxBlocksBytes)),
+            (Kind.Manifest, { } snapshot) => [Manifest(snapshot)],
+            (Kind.Chunk, { } snapshot) => [Piece(new SyncRequest.Chunk(snapshot, (int)Math.Min(number.Number, int.MaxValue)))],
+            (Kind.Pages, { } snapshot) => [Piece(new SyncRequest.Pages(snapshot, request.Argument.Memory))],
+            _ => [],
+        };
+        return new BackupReply { Parts = { parts.Select(UnsafeByteOperations.UnsafeWrap) } };
+
+        IEnumerable<ReadOnlyMemory<byte>> Blocks(SyncRequest.Blocks blocks) =>
+            ((SyncResponse.Blocks)_server.Answer(reader, blocks)).NewestFirst.Select(block => block.Value.Encoded);
+
+        ReadOnlyMemory<byte> Piece(SyncRequest piece) => ((SyncResponse.Piece)_server.Answer(reader, piece)).Bytes;
+
+        // The request for the first piece protects the checkpoint from pruning.
+        ReadOnlyMemory<byte> Manifest(Digest snapshot) =>
+            Piece(new SyncRequest.Manifest(snapshot, 0)).IsEmpty ? default : _store.FindSnapshot(snapshot)?.Manifest.Encoded ?? default;
+    }
+
+    /// <summary>An untrusted request of an authenticated reader. Readers have negative numbers, so that they differ from peers.</summary>
+    public sealed record Serve(ReplicaId Reader, BackupRequest Request, Action<BackupReply> Reply);
+
+    private sealed record NewInterval;
+}

@@ -1,0 +1,29 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster;
+
+/// <summary>Work on files that needs a state machine. A command does it itself, or passes it to a service's program as a file.</summary>
+[JsonDerivedType(typeof(AuditPlan), "audit")]
+internal abstract record OfflinePlan(string GenesisFile)
+{
+    /// <summary>
+    /// The environment variable that names the plan's file. It maps to a setting, so binaries that do not know that setting fail at
+    /// start-up instead of running a replica.
+    /// </summary>
+    public const string Variable = "HOTSTUFF__OFFLINE_FILE";
+
+    /// <summary>The file in which a program leaves the result of <see cref="Run"/>. Its own output may contain anything.</summary>
+    public static string ReportFileOf(string planFile) => planFile + ".report";
+
+    /// <summary>Runs in the service's program.</summary>
+    public static void RunFile(string planFile, IStateMachine machine) =>
+        File.WriteAllText(ReportFileOf(planFile), JsonSerializer.Deserialize<OfflinePlan>(File.ReadAllBytes(planFile))!.Run(machine));
+
+    public void Save(string planFile) => File.WriteAllBytes(planFile, JsonSerializer.SerializeToUtf8Bytes(this));
+
+    /// <summary>Returns a short report. Large output goes to a file that the plan names.</summary>
+    /// <exception cref="HotStuffException">The work failed, for the reason in the message.</exception>
+    public abstract string Run(IStateMachine machine);
+}

@@ -1,0 +1,117 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// A state machine on the blocks of a stopped replica's data directory, or of a backup. The blocks, snapshots and entries are not modified.
+/// </summary>
+internal sealed class OfflineState : IDisposable
+{
+    private const long CacheBytes = 256 * 1024 * 1024;
+
+    private readonly string _directory;
+    private readonly ChainId _chain;
+    private DirectoryInfo? _scratch;
+    private IEntryDatabase? _entries;
+
+    /// <summary>Opens a data directory. The state is initial until <see cref="RestoreOldest"/>.</summary>
+    /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
+    public OfflineState(Genesis genesis, string directory, IStateMachine machine)
+    {
+        if (!HasStore(directory))
+            throw new StoreException($"{directory} is not a replica's data directory") { IsWrongDirectory = true };
+        (_directory, _chain) = (directory, genesis.ChainId);
+        Store = ReplicaStores.Open(directory, Durability.Os, genesis.ChainId, genesis.Limits);
+        Epochs = new KnownEpochs(genesis, Store.Handovers);
+        State = CreateState(genesis, Epochs, machine);
+    }
+
+    public IReplicaStore Store { get; }
+
+    public KnownEpochs Epochs { get; }
+
+    public ReplicatedState State { get; }
+
+    /// <summary>Check this first, because opening a store would create one in any directory.</summary>
+    public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
+
+    public static ReplicatedState CreateState(Genesis genesis, KnownEpochs epochs, IStateMachine machine) =>
+        new(machine, genesis.Limits, genesis.ChainId, new ClientKeys().Verify)
+        {
+            VersionIn = epoch => epochs.Chain.Find(epoch)?.StateMachineVersion ?? 1,
+            LimitsIn = epochs.LimitsIn,
+        };
+
+    public static void RequireVersion(EpochConfiguration epoch, IStateMachine machine)
+    {
+        if (epoch.StateMachineVersion > machine.LatestVersion)
+        {
+            throw new StoreException($"epoch {epoch.Epoch.Number} uses version {epoch.StateMachineVersion} of the rules, "
+                + $"but the program supports only versions up to {machine.LatestVersion}");
+        }
+    }
+
+    /// <summary>Verifies a backup, unpacks it into a temporary directory, and executes its committed blocks.</summary>
+    /// <exception cref="HotStuffException">The backup is invalid, or needs a later version of the state machine.</exception>
+    public static OfflineState OfBackup(Genesis genesis, string file, IStateMachine machine)
+    {
+        using var stream = File.OpenRead(file);
+        var backup = new Backup(stream, file, genesis);
+        RequireVersion(backup.Epochs.Latest, machine);
+        var scratch = Directory.CreateTempSubdirectory("hotstuff-backup-");
+        OfflineState? offline = null;
+        try
+        {
+            new Restoration(backup).Into(scratch.FullName, genesis);
+            offline = new OfflineState(genesis, scratch.FullName, machine);
+            offline.RestoreOldest();
+            offline.ExecuteAll();
+            offline._scratch = scratch;
+            return offline;
+        }
+        catch
+        {
+            offline?.Dispose();
+            scratch.Delete(recursive: true);
+            throw;
+        }
+    }
+
+    /// <summary>Restores the oldest snapshot, unless the store has all blocks since genesis.</summary>
+    public void RestoreOldest()
+    {
+        if (Store.OldestHeight <= Height.Genesis.Next)
+            return;
+        var disk = new RocksDisk(Path.Combine(_directory, "state"), CacheBytes);
+        var oldest = Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height.Next >= Store.OldestHeight)?.Manifest;
+        using var snapshot = (oldest is null ? null : Store.Snapshots.Open(oldest.Digest))
+            ?? throw new StoreException($"{_directory} has neither all blocks nor a snapshot");
+        var name = Checkpoints.NameOf(oldest!.Height, oldest.Block);
+        _entries = disk.Has(name) ? disk.OpenToRead(name) : null;
+        // Changes stay in the overlay, which is never written to disk.
+        State.Restore(snapshot, _chain, _ => (State.Stored ?? throw new InvalidDataException("The state machine needs an IStateStore."))
+            .Store.Entries = new OverlayEntries(_entries ?? throw new StoreException($"{_directory} lacks state/{name}"), null, _ => { }));
+    }
+
+    public void ExecuteAll()
+    {
+        while (State.Height < Store.CommittedHeight)
+        {
+            State.Execute(Store.FindCommitted(State.Height.Next)
+                ?? throw new StoreException($"{_directory} lacks the block at height {State.Height.Next.Number}"));
+            if (State.IsSnapshotDue)
+                State.MarkSnapshot();
+        }
+    }
+
+    public void Dispose()
+    {
+        _entries?.Dispose();
+        Store.Dispose();
+        _scratch?.Delete(recursive: true);
+    }
+}

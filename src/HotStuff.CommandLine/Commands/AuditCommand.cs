@@ -1,0 +1,69 @@
+using System.CommandLine;
+using HotStuff.Cluster;
+using HotStuff.StateMachine;
+
+namespace HotStuff.CommandLine;
+
+/// <summary><c>hotstuff audit</c>: verifies archives offline, and optionally executes their commands again.</summary>
+internal sealed class AuditCommand : HostCommand
+{
+    private readonly Argument<string[]> _archives = new("DIR")
+    {
+        Description = "The archive; further archives before it supply the blocks that it lacks",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private readonly Option<string> _genesis = NewOption.Text("--genesis", "Your own copy of the genesis file", "genesis.json", "FILE");
+    private readonly Option<string?> _program = NewOption.OptionalText(
+        "--program", "Executes the commands with the service's program, a .dll or an executable, and compares the checkpoints", "FILE");
+
+    private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "Executes the commands with the built-in key-value store");
+    private readonly Option<string?> _export = NewOption.OptionalText(
+        "--export", "Writes each command with time, caller and result to a new file, as JSON Lines", "FILE");
+
+    private readonly Option<string?> _backup = NewOption.OptionalText("--backup", "Begins at this backup instead of at genesis", "FILE");
+    private readonly Option<long> _minHeight = new("--min-height")
+    {
+        Description = "Fails unless the archive reaches this height",
+        HelpName = "HEIGHT",
+    };
+
+    public AuditCommand()
+        : base("audit", "Verifies an archive of blocks from the genesis file through all epochs, and names the first missing or altered block.")
+    {
+        Add(_archives);
+        Add(_genesis, _program, _keyValue, _export, _backup, _minHeight);
+    }
+
+    public override IReadOnlyList<string> Examples =>
+    [
+        "hotstuff audit ./archive --genesis genesis.json",
+        "hotstuff audit ./cold ./archive --genesis genesis.json --program Shop.dll --export commands.jsonl",
+    ];
+
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
+        var isKeyValue = arguments.GetValue(_keyValue);
+        if (program is not null && isKeyValue)
+            throw ProblemException.Usage("--program cannot be combined with --key-value");
+        if (arguments.GetValue(_export) is not null && program is null && !isKeyValue)
+            throw ProblemException.Usage("--export needs --program or --key-value, because results come from executing the commands");
+        var archives = arguments.GetRequiredValue(_archives);
+        if (Array.Find(archives, archive => !Directory.Exists(archive)) is { } missing)
+            throw ProblemException.Usage($"there is no directory '{missing}'; allowed: a replica's hotstuff.archive-directory, or a copy");
+        var plan = new AuditPlan(Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Array.ConvertAll(archives, Path.GetFullPath))
+        {
+            BackupFile = FullPathOf(_backup),
+            ExportFile = FullPathOf(_export),
+            MinHeight = arguments.GetValue(_minHeight),
+        };
+        Crypto.Genesis.Load(plan.GenesisFile);
+        Console.Out.Write(program is not null
+            ? await program.RunAsync(plan, cancellationToken)
+            : await Task.Run(() => isKeyValue ? plan.Run(new KeyValueStore()) : plan.Verify()).WaitAsync(cancellationToken));
+        return ExitCode.Ok;
+
+        string? FullPathOf(Option<string?> option) => arguments.GetValue(option) is { } given ? Path.GetFullPath(given) : null;
+    }
+}
