@@ -89,6 +89,9 @@ public abstract record Effect
         /// The last block's QC if it alone commits that block, otherwise null. Stored to prove the commit after a restart.
         /// </summary>
         public QuorumCertificate? Certificate { get; init; }
+
+        /// <summary>The QC that caused the commit, which may be that of a descendant. Null at the end of an epoch.</summary>
+        internal QuorumCertificate? Cause { get; init; }
     }
 
     /// <summary>Continue from this checkpointed block and its snapshot.</summary>

@@ -67,7 +67,8 @@ public sealed partial class Replica
 
         if (!committed.IsEmpty)
         {
-            _outbox.Add(new Effect.Commit(committed) { Certificate = certificate?.Block == committed[^1].Id ? certificate : null });
+            var own = certificate?.Block == committed[^1].Id ? certificate : null;
+            _outbox.Add(new Effect.Commit(committed) { Certificate = own, Cause = certificate });
             _pacemaker.Committed(committed.Length);
             _orphans.Prune(_tree.Root.View);
             BroadcastEndShare();

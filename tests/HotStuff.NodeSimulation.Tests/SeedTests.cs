@@ -45,6 +45,18 @@ public sealed class SeedTests
         Assert.All(Enumerable.Range(1, 15), seed => Assert.Null(NodeWorld.Run(seed, spec).Violation));
     }
 
+    [Theory]
+    [InlineData("backup,liars", "restores")]
+    [InlineData("disaster", "disasters")]
+    [Trait("Run", "long")]
+    public void Replicas_and_whole_chains_come_back_from_backups(string faults, string count)
+    {
+        var runs = Enumerable.Range(1, 6).Select(seed => NodeWorld.Run(seed, new NodeSpec { Faults = faults.Split(',') })).ToList();
+
+        Assert.All(runs, run => Assert.Null(run.Violation));
+        Assert.Contains(runs, run => run.Counts.ContainsKey(count));
+    }
+
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]

@@ -18,9 +18,6 @@ internal interface IHistoryConsumer
 /// </remarks>
 internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistoryConsumer consumer)
 {
-    /// <summary>The most uncommitted blocks in one commit proof.</summary>
-    public const int MaxUncommitted = 8;
-
     private const int WindowBlocks = 256;
     private const long WindowBytes = 4 * 1024 * 1024;
 
@@ -106,7 +103,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
             _uncommitted.Clear();
         var parent = _uncommitted.LastOrDefault(Last);
         _uncommitted.Add(block);
-        return block.Parent == parent.Id && _uncommitted.Count <= MaxUncommitted;
+        return block.Parent == parent.Id && _uncommitted.Count <= HistoryProofs.CommitDepth;
     }
 
     private bool TakeCommitProof(ReadOnlyMemory<byte> encoded)

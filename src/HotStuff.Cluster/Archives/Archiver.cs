@@ -5,8 +5,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Copies a replica's committed blocks to its archive, with the certificates that prove them. One thread calls it, and any thread may read
-/// <see cref="PrunableBelow"/>.
+/// Copies a replica's committed blocks to its archive, with the certificates that prove them. One thread calls it, and any thread may use
+/// <see cref="PrunableBelow"/> and <see cref="CommitCause"/>.
 /// </summary>
 internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore store, KnownEpochs epochs, Action<string> warn)
     : IDisposable
@@ -24,6 +24,13 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     /// <summary>The archive durably holds all blocks of the store below this height.</summary>
     public Height PrunableBelow => new(Volatile.Read(ref _prunableBelow));
 
+    /// <summary>The QC that caused the latest commit. The store does not have it while the chain is idle.</summary>
+    public QuorumCertificate? CommitCause
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis);
 
     /// <summary>Copies some blocks, and returns whether there are more.</summary>
@@ -39,7 +46,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
             while (bytes < StepBytes && !(Files.Last?.Height >= committed) && AppendNext() is { } block)
                 bytes += block.Size;
             if (Files.OpenBytes > 0)
-                AppendCertificates(Files.Last!, isIdle: Files.Last!.Height == committed);
+                AppendCertificates(Files.Last!);
             if (Files.OpenBytes != before || PrunableBelow == default)
                 Files.Flush();
             Volatile.Write(ref _prunableBelow, Math.Min(Files.Last?.Height.Number ?? 0, committed.Number));
@@ -90,7 +97,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         return block;
     }
 
-    private void AppendCertificates(Block last, bool isIdle)
+    private void AppendCertificates(Block last)
     {
         foreach (var certificate in store.Snapshots.All.Select(snapshot => snapshot.Certificate).OfType<CheckpointCertificate>())
         {
@@ -100,33 +107,27 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
             _checkpointed = certificate.Height;
         }
 
-        if (isIdle && _proven < last.Height && TryAppendCommitProof(last))
+        if (_proven < last.Height && CommitCause is { } cause && TryAppendCommitProof(last, cause))
             _proven = last.Height;
     }
 
     /// <summary>
     /// Later blocks prove that a block is committed. On an idle chain these are empty and uncommitted, so the archive would lack them.
     /// </summary>
-    private bool TryAppendCommitProof(Block last)
+    private bool TryAppendCommitProof(Block last, QuorumCertificate certificate)
     {
-        var above = store.Uncommitted();
-        foreach (var certificate in above.Select(block => block.Justify).Append(store.LastCertificate).Append(store.LoadRecord()?.HighQc))
+        List<Block> above = [];
+        for (var id = certificate.Block; id != last.Id; id = above[0].Parent)
         {
-            List<Block> branch = [];
-            var id = certificate?.Block;
-            while (branch.Count < ArchiveVerifier.MaxUncommitted && above.FirstOrDefault(block => block.Id == id) is { IsEmpty: true } next)
-            {
-                branch.Insert(0, next);
-                id = next.Parent;
-            }
-
-            if (id != last.Id || certificate is null || HistoryProofs.CommittedBy(certificate, [last, .. branch], epochs.Chain) is null)
-                continue;
-            branch.ForEach(block => Files.Append(RecordKind.UncommittedBlock, block.Encoded.Span));
-            Files.Append(RecordKind.Certificate, CertificateCodec.Encode(certificate));
-            return true;
+            if (above.Count == HistoryProofs.CommitDepth || store.Find(id) is not { IsEmpty: true } block)
+                return false;
+            above.Insert(0, block);
         }
 
-        return false;
+        if (HistoryProofs.CommittedBy(certificate, [last, .. above], epochs.Chain) is not { } committed || committed.Height < last.Height)
+            return false;
+        above.ForEach(block => Files.Append(RecordKind.UncommittedBlock, block.Encoded.Span));
+        Files.Append(RecordKind.Certificate, CertificateCodec.Encode(certificate));
+        return true;
     }
 }

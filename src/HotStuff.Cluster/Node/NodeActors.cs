@@ -64,7 +64,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
         var gateway = StartGateway(current, describe);
         var peers = StartPeers(current);
-        var snapshots = StartSnapshots(current, peers);
+        var archive = StartArchive();
+        var snapshots = StartSnapshots(current, peers, archive);
         var executor = StartExecutor(current, state, gateway, snapshots);
         var proofs = StartProofs(current, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
@@ -95,6 +96,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Writer = writer,
             Filter = misbehave?.Invoke(replica),
             Misbehave = misbehave,
+            Archive = archive,
             Counters = Counters,
             RecordsMetrics = settings.RecordsMetrics,
             Traces = _traces,
@@ -200,7 +202,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return peers;
     }
 
-    private IActorRef StartSnapshots(CurrentEpoch current, IActorRef peers)
+    private IActorRef StartSnapshots(CurrentEpoch current, IActorRef peers, Archiver? archive)
     {
         var props = SnapshotActor.Props(new SnapshotSetup
         {
@@ -211,7 +213,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Store = _store,
             Backend = _backend,
             Served = _served,
-            Archive = StartArchive(),
+            Archive = archive,
             Checksums = Checksums,
             Peers = peers,
         });

@@ -91,6 +91,8 @@ internal sealed class TestNodes : IAsyncDisposable
             .Aggregate(next, (approved, other) => approved.Approve(other.CreateSigner()));
     }
 
+    public ReplicaKeys KeysOf(int index) => _keys[index];
+
     /// <summary>Adds the approvals of all replicas.</summary>
     public NextEpoch Approve(NextEpoch next) => _keys.Aggregate(next, (approved, keys) => approved.Approve(keys.CreateSigner()));
 

@@ -63,6 +63,7 @@ internal sealed class RestoreCommand : HostCommand
         $"The chain will continue from block {backup.Certificate.Block} of view {backup.Certificate.View.Number}.",
         $"Every command after that block is lost, even if it was acknowledged. All commands up to {BackupText.LastBlockOf(backup)} are kept.",
         "Idempotency keys and revocations of lost commands are forgotten, and timers that fired since then fire again.",
+        $"Continue only if epoch {backup.Epochs.Latest.Epoch.Number} is the last epoch that began.",
         "The replica will not vote until the owners approve. Restore and start all replicas, then run: hotstuff epoch salvage --backup FILE",
     ];
 

@@ -1,0 +1,232 @@
+using System.Buffers;
+using System.Text.Json;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster.Tests;
+
+[Collection(nameof(RecordedChain))]
+public sealed class AuditTests(RecordedChain chain) : IDisposable
+{
+    private readonly TemporaryDirectory _files = new();
+    private readonly List<FileRecord> _records = Forgery.RecordsOf(ArchiveFile.In(chain.Archive).Single().Path, ArchiveFile.FileType);
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public void An_audit_executes_all_epochs_compares_both_kinds_of_checkpoints_and_exports_each_command()
+    {
+        var export = PathOf("commands.jsonl");
+
+        var report = (Plan(chain.Archive) with { ExportFile = export }).Run(new KeyValueStore());
+
+        var checkpoints = _records.Count(record => record.Kind == RecordKind.Checkpoint);
+        Assert.Contains("epochs: 0 to 1", report, StringComparison.Ordinal);
+        Assert.Contains($"the state equals all {checkpoints} certified checkpoints", report, StringComparison.Ordinal);
+        Assert.True(checkpoints >= 3);
+        var lines = File.ReadAllLines(export);
+        Assert.Equal(chain.Commands + 12, lines.Length);
+        using var last = JsonDocument.Parse(lines[^1]);
+        var result = KeyValueResult.TryRead(last.RootElement.GetProperty("resultBytes").GetBytesFromBase64())!;
+        Assert.Equal($"{chain.Commands}", System.Text.Encoding.UTF8.GetString(result.Value.Span));
+        Assert.InRange(last.RootElement.GetProperty("time").GetDateTimeOffset(), DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow);
+    }
+
+    [Theory]
+    [InlineData("young")]
+    [InlineData("full")]
+    [InlineData("paged")]
+    public void An_audit_can_begin_at_a_backup(string backup)
+    {
+        var plan = Plan(chain.Archive) with { BackupFile = chain.PathOf(backup), ExportFile = PathOf("commands.jsonl") };
+
+        plan.Run(new KeyValueStore());
+
+        Assert.Equal(chain.Commands - chain.CountIn(backup) + (backup == "young" ? 12 : 0), File.ReadAllLines(plan.ExportFile).Length);
+        Assert.Contains("are committed", plan.Verify(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Another_program_fails_at_the_first_checkpoint_and_leaves_no_export()
+    {
+        var plan = Plan(chain.Archive) with { ExportFile = PathOf("commands.jsonl") };
+
+        var problem = Assert.Throws<StoreException>(() => plan.Run(new Idle()));
+
+        Assert.StartsWith("the state at height 16 differs from the certified checkpoint", problem.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_files.Path));
+    }
+
+    [Fact]
+    public void Any_forged_record_fails_the_audit_and_a_forged_block_is_named()
+    {
+        foreach (var (index, record) in _records.Index())
+        {
+            var archive = Write($"forged-{index}", [.. _records[..index], Forgery.WithFlippedBit(record), .. _records[(index + 1)..]]);
+
+            var problem = Assert.Throws<StoreException>(() => Plan(archive).Verify());
+
+            if (BlockOf(record) is { } block)
+                Assert.StartsWith($"block {block.Height.Number} ", problem.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void A_rewritten_history_with_matching_hashes_is_named_at_its_first_block()
+    {
+        var blocks = Blocks().TakeWhile(block => block.Epoch == Epoch.Genesis).ToList();
+        var first = blocks.FindLastIndex(block => !block.IsEmpty && block.Height.Number < 12);
+        for (var i = first; i < blocks.Count; i++)
+        {
+            var (old, parent) = (blocks[i], blocks[i - 1]);
+            var justify = old.Justify with { Statement = old.Justify.Statement with { Block = parent.Id } };
+            blocks[i] = Block.Create(
+                chain.Genesis.ChainId, old.Epoch, old.View, old.Height, old.Time, old.Proposer, justify, [], old.Suspensions);
+        }
+
+        var archive = Write("rewritten", blocks.Select(block => new FileRecord(RecordKind.Block, block.Encoded, 0, 0)));
+
+        var problem = Assert.Throws<StoreException>(() => Plan(archive).Verify());
+        Assert.StartsWith($"block {first + 1} in ", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_missing_file_is_named_by_its_first_block_until_another_archive_supplies_it()
+    {
+        var archive = ArchiveInSmallFiles(Blocks());
+        var moved = ArchiveFile.In(archive)[2];
+        var cold = Directory.CreateDirectory(PathOf("cold")).FullName;
+        var whole = Plan(archive).Verify();
+        File.Move(moved.Path, Path.Combine(cold, Path.GetFileName(moved.Path)));
+
+        var problem = Assert.Throws<StoreException>(() => Plan(archive).Verify());
+
+        Assert.StartsWith($"block {moved.First.Number} is missing", problem.Message, StringComparison.Ordinal);
+        Assert.Equal(whole, Plan(cold, archive).Verify());
+        Assert.Equal(whole, Plan(chain.Archive, archive).Verify());
+    }
+
+    [Fact]
+    public void A_truncated_file_and_an_archive_that_ends_too_early_fail_the_audit()
+    {
+        var archive = ArchiveInSmallFiles(Blocks());
+        var early = Assert.Throws<StoreException>(() => (Plan(archive) with { MinHeight = 10_000 }).Verify());
+        var file = ArchiveFile.In(archive)[1].Path;
+        File.WriteAllBytes(file, File.ReadAllBytes(file)[..^9]);
+
+        var truncated = Assert.Throws<StoreException>(() => Plan(archive).Verify());
+
+        Assert.EndsWith("the audit must reach 10000", early.Message, StringComparison.Ordinal);
+        Assert.Contains($"{file} is truncated", truncated.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_archive_continues_after_a_crash_has_torn_its_last_record()
+    {
+        var blocks = Blocks();
+        var archive = ArchiveInSmallFiles(blocks[..20]);
+        var open = ArchiveFile.In(archive)[^1].Path;
+        File.WriteAllBytes(open, [.. File.ReadAllBytes(open)[..^30], .. new byte[100]]);
+
+        ArchiveInSmallFiles(blocks);
+
+        Assert.Equal(blocks.Select(block => block.Id), ReadBlocks(archive));
+    }
+
+    [Fact]
+    public void Blocks_may_be_pruned_only_once_the_archive_has_them()
+    {
+        using var archiver = new Archiver(PathOf("archive"), chain.Genesis, StoreOf(Blocks()[..9]), Epochs(), _ => { });
+        Assert.Equal(Height.Genesis, archiver.PrunableBelow);
+
+        archiver.Step();
+
+        Assert.Equal(new Height(9), archiver.PrunableBelow);
+    }
+
+    [Fact]
+    public void An_archive_keeps_abandoned_blocks_and_continues_in_a_branch()
+    {
+        var blocks = Blocks();
+        var opening = blocks.FindIndex(block => block.IsOpening);
+        // The history that a restore gave up: it had gone on in epoch 0, beyond the height at which the chain is now.
+        var lost = blocks[..(opening - 1)];
+        while (lost.Count < blocks.Count + 5)
+        {
+            var parent = lost[^1];
+            var justify = parent.Justify with { Statement = parent.Justify.Statement with { Block = parent.Id, View = parent.View } };
+            lost.Add(Block.Create(chain.Genesis.ChainId, parent.Epoch, parent.View.Next, parent.Height.Next, parent.Time, default, justify, [], []));
+        }
+
+        ArchiveInSmallFiles(lost);
+        var archive = ArchiveInSmallFiles(blocks, prunedBelow: new Height(16));
+
+        Assert.Equal(2, ArchiveFile.BranchesOf(archive).Count);
+        Assert.Equal(blocks.Select(block => block.Id), ReadBlocks(archive));
+        Assert.Contains("epochs: 0 to 1", Plan(archive).Verify(), StringComparison.Ordinal);
+    }
+
+    private string PathOf(string name) => Path.Combine(_files.Path, name);
+
+    private AuditPlan Plan(params string[] archives) => new(chain.SaveGenesis(), archives);
+
+    private Block? BlockOf(FileRecord record) =>
+        record.Kind == RecordKind.Block ? new HistoryProofs(chain.Genesis).DecodeBlock(record.Content) : null;
+
+    private List<Block> Blocks() => [.. _records.Select(BlockOf).OfType<Block>()];
+
+    private KnownEpochs Epochs() => new(
+        chain.Genesis,
+        _records.Where(record => record.Kind == RecordKind.Handover).Select(record => HandoverCodec.TryDecode(record.Content)!));
+
+    private IEnumerable<BlockId> ReadBlocks(string archive) =>
+        new ArchiveReader([archive], chain.Genesis, new Height(1)).ReadAll().Select(record => record.Block?.Id).OfType<BlockId>();
+
+    private MemoryStore StoreOf(List<Block> blocks)
+    {
+        var store = new MemoryStore(chain.Genesis.ChainId);
+        store.Commit(blocks);
+        foreach (var handover in Epochs().Chain.Since(Epoch.Genesis))
+            store.Keep(handover);
+        return store;
+    }
+
+    private string ArchiveInSmallFiles(List<Block> blocks, Height prunedBelow = default)
+    {
+        using var store = StoreOf(blocks);
+        store.Prune(prunedBelow);
+        using var archiver = new Archiver(PathOf("archive"), chain.Genesis, store, Epochs(), _ => { }) { FileBytes = 4096 };
+        Assert.False(archiver.Step());
+        return PathOf("archive");
+    }
+
+    private string Write(string name, IEnumerable<FileRecord> records)
+    {
+        var directory = Directory.CreateDirectory(PathOf(name)).FullName;
+        using var file = File.Create(ArchiveFile.New(directory, new Height(1)).Path);
+        Forgery.Write(file, ArchiveFile.FileType, chain.Genesis.ChainId, records);
+        return directory;
+    }
+
+    private sealed class Idle : IStateMachine
+    {
+        public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result)
+        {
+        }
+
+        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+        {
+        }
+
+        public void Snapshot(IBufferWriter<byte> destination)
+        {
+        }
+
+        public void Restore(ReadOnlySpan<byte> snapshot)
+        {
+        }
+
+        public Digest Digest() => default;
+    }
+}

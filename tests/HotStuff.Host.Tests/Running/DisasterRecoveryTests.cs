@@ -1,0 +1,52 @@
+namespace HotStuff.Host.Tests.Running;
+
+/// <summary>Follows docs/backup.md and docs/audit.md with real processes.</summary>
+public sealed class DisasterRecoveryTests
+{
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_chain_that_lost_all_disks_comes_back_from_a_backup_and_its_audit_shows_the_restore()
+    {
+        var cluster = new PlainClusterUnderTest { Replicas = 1, Limits = ["--snapshot-blocks", "16", "--checkpoints", "pages"] };
+        await cluster.InitializeAsync();
+        try
+        {
+            var (backup, epoch, data) = (cluster.File("a.backup"), cluster.File("epoch-1.json"), cluster.File("data/replica-0"));
+            await File.AppendAllTextAsync(cluster.File("node.conf"), $"\nhotstuff.archive-directory = \"{cluster.File("archive")}\"\n");
+            (await cluster.RunAsync("down")).Succeeded();
+            (await cluster.UpAsync()).Succeeded();
+            await IncrementAsync(times: 8);
+            (await cluster.RunAsync("backup", backup)).Succeeded();
+            Assert.Contains("already exists", (await cluster.TryAsync("backup", backup)).FailedWith(1), StringComparison.Ordinal);
+            await IncrementAsync(times: 8);
+            (await cluster.RunAsync("down")).Succeeded();
+            Directory.Delete(data, recursive: true);
+
+            Assert.EndsWith("use --lost-chain", (await cluster.TryAsync("restore", backup, "--data", data)).FailedWith(1), StringComparison.Ordinal);
+            Assert.Contains("is lost", (await cluster.RunAsync("restore", backup, "--data", data, "--lost-chain")).Succeeded(), StringComparison.Ordinal);
+            (await cluster.UpAsync()).Succeeded();
+            (await cluster.RunAsync("epoch", "salvage", "--backup", backup, "--out", epoch)).Succeeded();
+            (await HotStuffProcess.RunAsync("epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--yes")).Succeeded();
+            (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();
+
+            Assert.Equal("9\n", (await cluster.RunAsync("kv", "incr", "n")).Succeeded());
+            (await cluster.RunAsync("down")).Succeeded();
+            var audit = await HotStuffProcess.RunAsync("audit", cluster.File("archive"), "--genesis", cluster.File("genesis.json"), "--key-value");
+            Assert.Contains("are committed: 9 commands", audit.Succeeded(), StringComparison.Ordinal);
+            Assert.Contains("with a salvage or restore", audit.Output, StringComparison.Ordinal);
+            // The replica has signed in epoch 1 by now, and would sign there again.
+            var again = await cluster.TryAsync("restore", backup, "--data", cluster.File("again"), "--lost-chain");
+            Assert.Contains("describes a later epoch", again.FailedWith(1), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+
+        async Task IncrementAsync(int times)
+        {
+            for (var i = 0; i < times; i++)
+                (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
+        }
+    }
+}
