@@ -239,7 +239,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         _epochTracker.Ask();
         if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
-            ReportSalvages(left: Commands.Enter(latest), latest.Epoch);
+            HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
         if (_quorum.Task.IsCompleted)
             return;
         var current = Links.Current;
@@ -250,21 +250,20 @@ internal sealed class ClusterConnection : IAsyncDisposable
             _quorum.TrySetResult();
     }
 
-    private void ReportSalvages(Epoch left, Epoch entered)
+    private void HandleSalvages(Epoch left, Epoch entered)
     {
         // A client that is still connecting has seen nothing of the earlier history.
-        if (_options.HistoryChanged is not { } changed || !_enough.Task.IsCompletedSuccessfully)
-            return;
-        _ = Runtime.Run(() =>
+        for (var epoch = left.Next; epoch <= entered && _enough.Task.IsCompletedSuccessfully; epoch = epoch.Next)
         {
-            for (var epoch = left.Next; epoch <= entered; epoch = epoch.Next)
+            if (EpochsUpTo(epoch).Latest is not { Salvage: not null } salvaged)
+                continue;
+            Commands.RenewSession();
+            _ = Runtime.Run(() =>
             {
-                if (EpochsUpTo(epoch).Latest.Salvage is not null)
-                    changed(epoch);
-            }
-
-            return Task.CompletedTask;
-        });
+                _options.HistoryChanged?.Invoke(salvaged.Epoch);
+                return Task.CompletedTask;
+            });
+        }
     }
 
     // Requires f+1 rejections for this reason, so that one is honest.

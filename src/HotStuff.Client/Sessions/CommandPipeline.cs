@@ -311,6 +311,22 @@ internal sealed class CommandPipeline : IDisposable
         return left;
     }
 
+    /// <summary>Begins a new session, because the chain may have lost the grant or earlier sequence numbers of this one.</summary>
+    public void RenewSession()
+    {
+        var deliveries = new Deliveries();
+        lock (_lock)
+        {
+            if (!Format.ExpiresSessions || _batcher.Identity is null || _admission.ClosedBy is not null)
+                return;
+            _sessions.Renew(deliveries);
+            _admission.Admit();
+            _batcher.Flush();
+        }
+
+        deliveries.Flush(_delivering);
+    }
+
     /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>
     public void Entered(ReplicaLink link)
     {
