@@ -7,6 +7,8 @@ if (args is ["state", "memory" or "disk", _, _])
     return LargeState.Run(args[1..]);
 if (args is ["typed"])
     return TypedCost.Run();
+if (args is ["audit", var commands])
+    return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["prove", _, _])
     return Proving.Run(args[1..]);
 BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);
