@@ -87,6 +87,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
 
+    IInspectedChain? IOperatedNode.Inspected => _actors.Inspected;
+
     ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries { get; } = [];
 
     string IEpochNode.KeyFile => _epochOperations.KeyFile;

@@ -29,6 +29,9 @@ public enum ResultShape
 
     /// <summary>An array of objects without headers: <c>a | b | c</c>.</summary>
     Rows,
+
+    /// <summary>An object with an array <c>items</c>, which is shown in columns with headers.</summary>
+    Page,
 }
 
 /// <summary>JSON data with its display format.</summary>

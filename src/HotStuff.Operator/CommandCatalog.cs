@@ -50,7 +50,7 @@ public static class OperatorPalettes
 {
     /// <summary>All palettes.</summary>
     public static IReadOnlyList<ICommandPalette> All { get; } =
-        [new ActorPalette(), new ClusterPalette(), new EpochPalette(), new HotStuffPalette(), new LogPalette()];
+        [new ActorPalette(), new ClusterPalette(), new EpochPalette(), new HotStuffPalette(), new InspectPalette(), new LogPalette()];
 
     /// <summary>The full catalog.</summary>
     public static CommandCatalog Catalog { get; } = new(All);

@@ -23,10 +23,15 @@ public static class ResultText
                 [.. Properties(result.Data).Select(field =>
                     (IReadOnlyList<Cell>)[new Cell(Words(field.Key)), new Cell(Shown(field.Value))])]),
             ResultShape.Table => Table(result.Data),
+            ResultShape.Page => PageText.Lines(result.Data),
             _ => Items(result.Data).Select(row => string.Join(" | ", Properties(row).Select(field => Shown(field.Value)))),
         };
         return result.Note is { } note ? lines.Append(Clean(note)) : lines;
     }
+
+    /// <summary>Formats a result as text, or its data as indented JSON.</summary>
+    internal static IEnumerable<string> Format(CommandResult result, bool asJson) =>
+        asJson ? result.Data.ToJsonString(ResultJson.Indented).Split(Environment.NewLine) : Lines(result);
 
     /// <summary>Neutralizes control characters, which could manipulate a terminal.</summary>
     public static string Clean(string text) => PlainText.Of(text);
@@ -78,7 +83,7 @@ public static class ResultText
         text.Length == HashDigits && text.All(char.IsAsciiHexDigitLower) ? text[..ShownDigits] : text;
 
     /// <summary>Splits a camel-case name.</summary>
-    private static string Words(string name) =>
+    internal static string Words(string name) =>
         Clean(string.Concat(name.Select(letter => char.IsAsciiLetterUpper(letter) ? $" {char.ToLowerInvariant(letter)}" : $"{letter}")));
 
     private readonly record struct Cell(string Text, bool IsRight = false);

@@ -21,6 +21,8 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public long Count => copy?.Count ?? OpenCursor().CountAll();
 
+    public long? KnownCount => copy?.Count;
+
     /// <summary>Memory used by the changes since the last <see cref="Freeze"/>.</summary>
     public long ChangedBytes => _open.Changes.Bytes;
 

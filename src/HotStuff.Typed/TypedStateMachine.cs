@@ -15,7 +15,7 @@ namespace HotStuff.Typed;
 /// numbers, and do no I/O. A command that is rejected or throws changes nothing.
 /// </remarks>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
-public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine
+public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine
 {
     internal const long DefaultMaxStoredResponseBytes = 1024 * 1024 * 1024;
 
@@ -24,6 +24,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
     private readonly StoredResponses _responses;
     private readonly ChangeEncoding _changes;
+    private readonly TypedViews _views;
 
     // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
@@ -43,12 +44,15 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         _responses = new StoredResponses(_store);
         Declarations = new Declarations(this);
         _changes = new ChangeEncoding(Declarations);
+        _views = new TypedViews(this, _store);
     }
 
     /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
     public virtual int LatestVersion => 1;
 
     EntryStore IStoredMachine.Store => _store;
+
+    MachineViews IInspectedMachine.Views => _views;
 
     internal CommandStore State { get; }
 

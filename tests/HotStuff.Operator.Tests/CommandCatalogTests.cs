@@ -6,8 +6,8 @@ namespace HotStuff.Operator.Tests;
 public sealed class CommandCatalogTests
 {
     [Theory]
-    [InlineData("", "a command is needed; it begins with one of actor, cluster, epoch, hotstuff, log")]
-    [InlineData("clustr show", "'clustr' is not a command; allowed: actor, cluster, epoch, hotstuff, log")]
+    [InlineData("", "a command is needed; it begins with one of actor, cluster, epoch, hotstuff, inspect, log")]
+    [InlineData("clustr show", "'clustr' is not a command; allowed: actor, cluster, epoch, hotstuff, inspect, log")]
     [InlineData("actor", "'actor' needs a command; allowed: hierarchy, count")]
     [InlineData("cluster shew", "'cluster shew' is not a command; allowed after 'cluster' are show, status, leave, down, down-unreachable, join, tail")]
     [InlineData("hotstuff timeout", "'hotstuff timeout' is not a command; allowed after 'hotstuff' are status, view, leader, peers, epoch, blocks, mempool, timeout now, pause, resume, kill, evidence")]

@@ -137,6 +137,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case MayProve asked:
                 asked.Proofs.Tell(asked.Request, Sender);
                 break;
+            case Inspect when _recovery.IsMissing:
+                Sender.Tell(Inspect.StateMissing);
+                break;
+            case Inspect inspect:
+                _queries.Inspect(inspect, Sender);
+                break;
             case AnswerQuery:
                 _queries.AnswerNext();
                 break;

@@ -55,6 +55,13 @@ internal sealed class QueryScheduler(
         ScheduleNext();
     }
 
+    /// <summary>Schedules an operator's view like a query. All operators together count as one client.</summary>
+    public void Inspect(Inspect inspect, IActorRef asker)
+    {
+        _ready.Add(typeof(Inspect), () => asker.Tell(inspect.ReplyFrom(state)));
+        ScheduleNext();
+    }
+
     public void AnswerNext()
     {
         _isScheduled = false;
@@ -114,6 +121,7 @@ internal sealed class QueryScheduler(
             return;
         }
 
+        state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
         if (denial is null)
             Reply(ask, asker, _answer.WrittenMemory.ToArray(), QueryOutcome.Answered);
         else

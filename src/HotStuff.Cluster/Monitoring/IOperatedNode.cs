@@ -52,6 +52,9 @@ public interface IOperatedNode : IOpsMember
     /// <summary>Null for an in-memory store.</summary>
     internal string? DataDirectory => null;
 
+    /// <summary>The replica's state and blocks; null if they cannot be inspected.</summary>
+    internal IInspectedChain? Inspected => null;
+
     /// <summary>Expiry times of the certificates and grants in use. Each port registers its own.</summary>
     internal ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries => [];
 

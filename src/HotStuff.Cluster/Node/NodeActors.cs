@@ -40,6 +40,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     public IActorRef Feed { get; private set; } = ActorRefs.Nobody;
 
     public IActorRef Backups { get; private set; } = ActorRefs.Nobody;
+    public IInspectedChain? Inspected { get; private set; }
 
     /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
     public ClientSignatures? ClientSignatures { get; private set; }
@@ -67,6 +68,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var archive = StartArchive();
         var snapshots = StartSnapshots(current, peers, archive);
         var executor = StartExecutor(current, state, gateway, snapshots);
+        Inspected = new InspectedReplica(executor, state.Inspector, _store, Time);
         var proofs = StartProofs(current, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
         var pacemaker = StartWatched("pacemaker", PacemakerActor.Props(Time).WithDispatcher(ConsensusSystem.ConsensusDispatcher));

@@ -7,12 +7,6 @@ namespace HotStuff.CommandLine;
 /// <summary>Sends commands to one node and prints the responses. Connects and reconnects on demand.</summary>
 internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter output, bool asJson) : IAsyncDisposable
 {
-    private static readonly JsonSerializerOptions Indented = new()
-    {
-        WriteIndented = true,
-        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
     private CommandClient? _client;
 
     public CommandEndpoint Endpoint => endpoint;
@@ -83,7 +77,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
                 line =>
                 {
                     isStream = true;
-                    output.WriteLine(asJson ? JsonSerializer.Serialize(line, Indented) : Shown(line));
+                    output.WriteLine(asJson ? JsonSerializer.Serialize(line, ResultJson.Indented) : Shown(line));
                 },
                 cancellationToken);
             if (result is not null)
@@ -120,13 +114,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     private void Write(CommandResult result)
     {
-        if (asJson)
-        {
-            output.WriteLine(result.Data.ToJsonString(Indented));
-            return;
-        }
-
-        foreach (var line in ResultText.Lines(result))
+        foreach (var line in ResultText.Format(result, asJson))
             output.WriteLine(Shown(line));
     }
 

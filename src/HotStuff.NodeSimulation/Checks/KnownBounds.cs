@@ -1,5 +1,6 @@
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
+using HotStuff.StateMachine;
 using HotStuff.StateStore;
 
 namespace HotStuff.NodeSimulation;
@@ -21,6 +22,7 @@ internal static class KnownBounds
                 settings.Bounds.MempoolCommands,
                 ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
             ),
+            (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
             (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending"]),
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),

@@ -24,6 +24,8 @@ internal sealed class NodeWatcher(NodeWorld world, SimulatedProcess process, Rep
 
             if (report is not null && !ActorTree.Paths(((IOperatedNode)node).ConsensusSystem, "/user", depth: 2).Any())
                 world.Fail(Checks.ShownTruly, $"{node.Self} answers, but lists no actors");
+            if (await ViewsCheck.FindProblemAsync(((IOperatedNode)node).Inspected!, world.Chain) is { } problem)
+                world.Fail(Checks.ShownTruly, $"{node.Self} {problem}");
         }
     }
 

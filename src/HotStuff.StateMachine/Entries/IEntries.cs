@@ -44,6 +44,9 @@ internal interface IEntrySource
 /// <summary>The entries of a state, in memory or on disk. Not thread-safe.</summary>
 internal interface IEntries : IEntrySource
 {
+    /// <summary>The number of entries; null if counting them would take a scan.</summary>
+    long? KnownCount => null;
+
     /// <summary>The value is valid until the next call.</summary>
     bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value);
 

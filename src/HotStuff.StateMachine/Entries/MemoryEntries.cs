@@ -8,6 +8,8 @@ internal sealed class MemoryEntries : IEntries
 
     public long Count => _table.Count;
 
+    public long? KnownCount => Count;
+
     public static MemoryEntries Of(IEnumerable<SnapshotEntry> entries)
     {
         var loaded = new MemoryEntries();

@@ -75,6 +75,9 @@ public sealed class ClientTable
     /// <summary>Null on chains without access control.</summary>
     internal ClientAccess? Access { get; }
 
+    /// <summary>Is told the result of each command that runs.</summary>
+    internal Inspector? Inspector { get; set; }
+
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
 
@@ -299,6 +302,7 @@ public sealed class ClientTable
             throw;
         }
 
+        Inspector?.NoteResult(context, command, _results.Open);
         _results.CloseResult();
     }
 
@@ -315,6 +319,8 @@ public sealed class ClientTable
             return;
         }
 
+        if (denial is not null)
+            Inspector?.NoteDenial(context with { Grant = session.Grant }, command, denial);
         _results.OpenResult().Write(Encoding.UTF8.GetBytes(denial ?? ""));
         _results.CloseResult(denial is null ? CommandStatus.Executed : CommandStatus.Denied);
     }

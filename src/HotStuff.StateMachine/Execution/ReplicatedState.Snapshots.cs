@@ -196,6 +196,7 @@ public sealed partial class ReplicatedState
     {
         (_epoch, _limits) = (head.Last?.Epoch ?? Epoch.Genesis, head.Limits);
         _clients = head.Clients;
+        _clients.Inspector = Inspector;
         _digest = null;
         Last = head.Last;
         _closing = Last is { } last && EpochChange.In(last) is not null ? last : null;

@@ -40,7 +40,8 @@ public sealed partial class ReplicatedState
         _verify = verify;
         if (limits.Authorities is not null)
             ArgumentNullException.ThrowIfNull(verify);
-        _clients = new ClientTable(limits, AccessUnder(limits, chain, verify));
+        Inspector = new Inspector(machine, hasAuthorities: limits.Authorities is not null);
+        _clients = new ClientTable(limits, AccessUnder(limits, chain, verify)) { Inspector = Inspector };
     }
 
     /// <summary>Each epoch's version of the state machine's rules.</summary>
@@ -57,6 +58,9 @@ public sealed partial class ReplicatedState
 
     /// <summary>The state machine, if a replica may keep its state on disk.</summary>
     internal IStoredMachine? Stored => _machine as IStoredMachine;
+
+    /// <summary>The operator's views of this state.</summary>
+    internal Inspector Inspector { get; }
 
     /// <summary>The limits of the last block's epoch.</summary>
     internal ProtocolLimits Limits => _limits;
@@ -172,6 +176,13 @@ public sealed partial class ReplicatedState
         _machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = _limits.Format.SeparatesAuthorities }, query, result);
         ThrowIfFailed();
         return null;
+    }
+
+    /// <summary>Tells the <see cref="Inspector"/> how a client's query ended.</summary>
+    internal void NoteQuery(ClientId client, ReadOnlySpan<byte> query, string? denial, ReadOnlySpan<byte> result)
+    {
+        if ((denial is null ? Inspector.Machine.RefusalIn(result) : RefusalReason.Denied(denial)) is { } reason)
+            Inspector.NoteQuery(new() { Height = Height, Time = Now, Client = client, Grant = _clients.GrantOf(client) }, query, reason);
     }
 
     /// <summary>

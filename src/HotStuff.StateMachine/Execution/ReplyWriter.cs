@@ -30,6 +30,9 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
 
     public long LongBytes { get; private set; }
 
+    /// <summary>What has been written since <see cref="OpenResult"/>.</summary>
+    public ReadOnlySpan<byte> Open => _kept.Open;
+
     public void Begin(long room)
     {
         _kept.Clear();

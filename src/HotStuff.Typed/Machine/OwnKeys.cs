@@ -38,6 +38,8 @@ internal static class OwnKeys
         return bytes;
     }
 
+    public static long NumberOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[2..]);
+
     public static ReadOnlySpan<byte> RestOf(byte[] key) => key.AsSpan(HeadBytes);
 
     /// <summary>
@@ -49,7 +51,7 @@ internal static class OwnKeys
         using var cursor = store.Entries.OpenCursor();
         cursor.Seek(first);
         return cursor.IsValid && cursor.Key.StartsWith(first.AsSpan(0, 2))
-            ? (cursor.Key.ToArray(), BinaryPrimitives.ReadInt64BigEndian(cursor.Key[2..]))
+            ? (cursor.Key.ToArray(), NumberOf(cursor.Key))
             : (null, Clock.Never);
     }
 }

@@ -148,7 +148,7 @@ public abstract partial class TypedStateMachine
             _store.Entries.TryGet(key, out var stored);
             var call = stored.ToArray();
             _store.Delete(key);
-            Run(call, TryRead(call, isQuery: false), ChangeCause.Timer);
+            _views.OnTimer(_context, call, Run(call, TryRead(call, isQuery: false), ChangeCause.Timer));
         }
 
         _clock.NextTimer = due;

@@ -5,6 +5,12 @@ internal interface ITable
 {
     string Name { get; }
 
+    /// <summary>The start of the keys of all rows.</summary>
+    byte[] Prefix { get; }
+
+    /// <summary>The key of the entry that holds the number of rows.</summary>
+    byte[] CountKey { get; }
+
     KeyFormat KeyFormat { get; }
 
     IReadOnlyList<StoredIndex> Indexes { get; }

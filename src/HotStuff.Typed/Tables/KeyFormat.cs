@@ -47,6 +47,9 @@ internal abstract class KeyFormat
 
     public abstract object FromJson(JsonElement json);
 
+    /// <summary>Encodes a key as an operator types it. A composite key may lack its last parts. Invalid text throws.</summary>
+    public abstract void Parse(string text, IBufferWriter<byte> bytes);
+
     /// <summary>Writes the first part of a composite key.</summary>
     public virtual void WriteFirst(object first, IBufferWriter<byte> bytes) =>
         throw new InvalidOperationException("Only a key that is a tuple or a record has a first part.");
@@ -98,6 +101,14 @@ internal abstract class KeyFormat
 
         public override object FromJson(JsonElement json) =>
             json.ValueKind == JsonValueKind.Number ? toKey(json.GetInt64()) : json.Deserialize(type)!;
+
+        public override void Parse(string text, IBufferWriter<byte> bytes) => Write(
+            type.IsEnum ? Enum.Parse(type, text, ignoreCase: true)
+            : type == typeof(bool) ? bool.Parse(text)
+            : type == typeof(DateOnly) ? DateOnly.ParseExact(text, "O", CultureInfo.InvariantCulture)
+            : type == typeof(DateTimeOffset) ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal)
+            : long.Parse(text, CultureInfo.InvariantCulture),
+            bytes);
     }
 
     private sealed class Identifier : KeyFormat
@@ -120,6 +131,8 @@ internal abstract class KeyFormat
         public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json) => json.WriteStringValue((Guid)Read(ref bytes));
 
         public override object FromJson(JsonElement json) => json.GetGuid();
+
+        public override void Parse(string text, IBufferWriter<byte> bytes) => Write(Guid.Parse(text), bytes);
     }
 
     /// <summary>UTF-8 with 1 added to each byte, and a 0 at the end. UTF-8 has no byte 255.</summary>
@@ -153,6 +166,8 @@ internal abstract class KeyFormat
         public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json) => json.WriteStringValue((string)Read(ref bytes));
 
         public override object FromJson(JsonElement json) => json.GetString()!;
+
+        public override void Parse(string text, IBufferWriter<byte> bytes) => Write(text, bytes);
     }
 
     /// <summary>The parts in the order of the constructor's parameters.</summary>
@@ -218,6 +233,17 @@ internal abstract class KeyFormat
 
         public override object FromJson(JsonElement json) =>
             constructor.Invoke([.. parts.Select((part, i) => part.Format.FromJson(json[i]))]);
+
+        public override void Parse(string text, IBufferWriter<byte> bytes)
+        {
+            string[] given = text.StartsWith('[') ? [.. JsonElement.Parse(text).EnumerateArray().Select(TextOf)] : [text];
+            if (given.Length > parts.Length)
+                throw new FormatException("The key has too many parts.");
+            foreach (var (part, one) in parts.Zip(given))
+                part.Format.Parse(one, bytes);
+
+            static string TextOf(JsonElement part) => part.ValueKind == JsonValueKind.String ? part.GetString()! : part.GetRawText();
+        }
 
         private static string Describe(Part part, ParameterInfo parameter) => $"{parameter.Name}: {part.Format.Name}";
 

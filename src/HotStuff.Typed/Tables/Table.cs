@@ -67,6 +67,10 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     string ITable.Name => _name;
 
+    byte[] ITable.Prefix => _prefix;
+
+    byte[] ITable.CountKey => _countKey;
+
     KeyFormat ITable.KeyFormat => _keys;
 
     IReadOnlyList<StoredIndex> ITable.Indexes => _indexes;

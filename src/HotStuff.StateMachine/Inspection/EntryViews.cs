@@ -1,0 +1,18 @@
+using System.Text.Json.Nodes;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>Shows the entries of a stored state machine as one table, whose keys and rows are bytes.</summary>
+internal class EntryViews(IStateMachine machine, EntryStore store) : MachineViews(machine)
+{
+    private const string Table = "entries";
+
+    public override IReadOnlyList<TableSize> Tables() => [new(Table, store.Entries.KnownCount, "bytes", "bytes", [])];
+
+    public override Listing Rows(RowSelection rows, Paging paging) => rows.Table == Table
+        ? rows.Within(ListedRange.All, Shown.BytesOf, key => [.. key, 0]).List(store.Entries, paging, Describe)
+        : throw NoTable(rows.Table, [Table]);
+
+    private static JsonObject Describe(byte[] key, Excerpt value) =>
+        Shown.Marked(new JsonObject { ["key"] = Shown.Text(key), ["row"] = Shown.Text(value.Bytes) }, value);
+}

@@ -1,0 +1,82 @@
+using System.Text.Json.Nodes;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>A state machine that has views of its own.</summary>
+internal interface IInspectedMachine
+{
+    MachineViews Views { get; }
+}
+
+/// <summary>
+/// What an operator can see of one kind of state machine. This class is for a state machine whose state and commands are opaque.
+/// </summary>
+/// <remarks>
+/// The listings run on the executor's thread, so they copy at most one page, and call no code of the application. Any thread may call
+/// <see cref="Decode"/>.
+/// </remarks>
+internal class MachineViews(IStateMachine machine)
+{
+    /// <summary>Called with the context, command and result of each command that the state machine runs by itself.</summary>
+    public Action<CommandContext, byte[], byte[]>? TimerRan { get; set; }
+
+    public static MachineViews Of(IStateMachine machine) => machine switch
+    {
+        IInspectedMachine inspected => inspected.Views,
+        KeyValueStore store => new KeyValueViews(store),
+        IStoredMachine stored => new EntryViews(machine, stored.Store),
+        _ => new MachineViews(machine),
+    };
+
+    public virtual IReadOnlyList<TableSize> Tables() => throw Lacks("tables", "a TypedStateMachine or a StoredStateMachine");
+
+    public virtual Listing Rows(RowSelection rows, Paging paging) => throw Lacks("tables", "a TypedStateMachine or a StoredStateMachine");
+
+    public virtual Listing Timers(Paging paging) => throw Lacks("timers", "a TypedStateMachine");
+
+    public virtual Listing Changes(Paging paging) => throw Lacks("changes", "a TypedStateMachine");
+
+    /// <summary>The name and arguments of an untrusted command or query, which may be truncated.</summary>
+    public virtual (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => (null, Shown.Text(command));
+
+    /// <summary>The refusal that a result reports, or null. It is called for every result, so it must be quick.</summary>
+    public virtual RefusalReason? RefusalIn(ReadOnlySpan<byte> result) => null;
+
+    protected static InspectionException NoTable(string name, IEnumerable<string> tables) =>
+        InspectionException.Usage($"the table is '{name}'; allowed: {string.Join(", ", tables.DefaultIfEmpty("none"))}");
+
+    private InspectionException Lacks(string view, string kinds) =>
+        new($"{machine.GetType().Name} has no {view} that can be inspected: that needs {kinds}");
+}
+
+/// <summary>A table and its size.</summary>
+/// <param name="Name">The table's name.</param>
+/// <param name="Rows">The number of rows; null if counting them would take a scan.</param>
+/// <param name="Key">The type of its keys.</param>
+/// <param name="Row">The type of its rows.</param>
+/// <param name="Indexes">The names of its indexes.</param>
+internal sealed record TableSize(string Name, long? Rows, string Key, string Row, IReadOnlyList<string> Indexes);
+
+/// <summary>Selects rows of a table. Keys are as an operator types them.</summary>
+internal sealed record RowSelection(string Table)
+{
+    /// <summary>One key, or the first parts of a composite key.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The lowest key, inclusive.</summary>
+    public string? From { get; init; }
+
+    /// <summary>The upper bound, exclusive.</summary>
+    public string? Before { get; init; }
+
+    public bool IsDescending { get; init; }
+
+    /// <summary>Narrows the range of the whole table. <paramref name="endOf"/> gives the upper bound of the keys that match a key.</summary>
+    public ListedRange Within(ListedRange table, Func<string, byte[]> parse, Func<byte[], byte[]> endOf)
+    {
+        var range = table.From(From is null ? null : parse(From)).Before(Before is null ? null : parse(Before));
+        if (Key is not null && parse(Key) is var key)
+            range = range.From(key).Before(endOf(key));
+        return range with { IsDescending = IsDescending };
+    }
+}

@@ -1,0 +1,44 @@
+namespace HotStuff.Typed;
+
+/// <summary>Explains to an operator why a typed request did not succeed.</summary>
+internal sealed class TypedRefusals(IExplainedMachine machine)
+{
+    private Exception? _explained;
+
+    /// <summary>Null unless the response is a refusal. Call it right after each request.</summary>
+    public RefusalReason? In(ReadOnlySpan<byte> response)
+    {
+        if (response is [(byte)AnswerKind.NotStored, .. var notStored])
+            response = notStored;
+        if (response is not [not (byte)AnswerKind.Answer and var kind, .. var text])
+            return null;
+        return (AnswerKind)kind switch
+        {
+            AnswerKind.Refused => Refused(text),
+            AnswerKind.Denied => new("denied", Code: null, RefusalReason.Bounded(text)),
+            AnswerKind.NotUnderstood => new("notUnderstood", Code: null, text.IsEmpty
+                ? "the active rules lack its type, a member or an enum value, or a value is null or invalid"
+                : RefusalReason.Bounded(text)),
+            AnswerKind.Failed => new("failed", Code: null, text.IsEmpty ? TakeFailure() : RefusalReason.Bounded(text)),
+            AnswerKind.TooLate => new("tooLate", Code: null, "it was ordered after its deadline"),
+            AnswerKind.OutOfTime => new("outOfTime", Code: null, "its deadline is far from the chain's time: check the client's clock"),
+            AnswerKind.RequestReused => new("requestReused", Code: null, "an earlier, different command has its request id"),
+            AnswerKind.NoRoom => new("noRoom", Code: null, "the caller's share of the stored responses is full"),
+            // The other kinds tell subscribers where the change feed is.
+            _ => null,
+        };
+    }
+
+    private static RefusalReason Refused(ReadOnlySpan<byte> text) => text.IndexOf((byte)'\n') is >= 0 and var end
+        ? new("refused", RefusalReason.Bounded(text[..end]), RefusalReason.Bounded(text[(end + 1)..]))
+        : new("refused", RefusalReason.Bounded(text), Detail: null);
+
+    /// <summary>The response does not contain the exception. A retry gets the stored response, and has no exception of its own.</summary>
+    private string TakeFailure()
+    {
+        if (machine.LastFailure is not { } failure || failure == _explained)
+            return "a retry of a command that has failed";
+        _explained = failure;
+        return RefusalReason.Bounded($"{failure.GetType().Name}: {failure.Message}");
+    }
+}

@@ -1,0 +1,130 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace HotStuff.Typed;
+
+/// <summary>Shows a typed service to its operator. It reads the stored JSON, so it runs none of the service's code.</summary>
+internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : MachineViews(machine)
+{
+    private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    private readonly TypedRefusals _refusals = new(machine);
+
+    private IEnumerable<ITable> AllTables => machine.Declarations.Tables.Select(declared => declared.Table);
+
+    public override IReadOnlyList<TableSize> Tables() =>
+    [
+        .. AllTables.OrderBy(table => table.Name, StringComparer.Ordinal).Select(table => new TableSize(
+            table.Name,
+            store.Entries.TryGet(table.CountKey, out var count) ? BinaryPrimitives.ReadInt64BigEndian(count) : 0,
+            table.KeyFormat.Name,
+            RecordTypes.NameOf(table.GetType().GenericTypeArguments[1]),
+            [.. table.Indexes.Select(index => index.Declaration.Name)])),
+    ];
+
+    public override Listing Rows(RowSelection rows, Paging paging)
+    {
+        var table = AllTables.FirstOrDefault(table => table.Name == rows.Table)
+            ?? throw NoTable(rows.Table, AllTables.Select(table => table.Name));
+        // Keys are prefix-free, so a whole key matches one row, and the first parts of a key match all rows that have them.
+        return rows.Within(ListedRange.StartingWith(table.Prefix), text => ParseKey(table, text), key => KeyValueCommand.EndOf(key)).List(
+            store.Entries,
+            paging,
+            (key, row) => Shown.Marked(new JsonObject { ["key"] = KeyOf(table, key), ["row"] = Shown.Json(row.Bytes) }, row));
+    }
+
+    public override Listing Timers(Paging paging)
+    {
+        // Starting at the next timer skips the tombstones of those that have run. A cursor may point to one of them.
+        var all = ListedRange.StartingWith([0, (byte)OwnEntry.Timer]);
+        var pending = paging.Cursor is null ? all.From(OwnKeys.Of(OwnEntry.Timer, Clock.Read(store).NextTimer)) : all;
+        return pending.List(store.Entries, paging, DescribeTimer);
+    }
+
+    public override Listing Changes(Paging paging)
+    {
+        var all = ListedRange.StartingWith([0, (byte)OwnEntry.Change]) with { IsDescending = true };
+        return all.From(OwnKeys.Of(OwnEntry.Change, Clock.Read(store).LastDropped)).List(store.Entries, paging, DescribeChange);
+    }
+
+    public override (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => Envelope.Read(command) switch
+    {
+        { Kind: RequestKind.Tick } => ("timer-tick", null),
+        { Kind: RequestKind.Changes } => (nameof(ReadChanges), null),
+        { Kind: RequestKind.Invalid } => base.Decode(command),
+        var request => (Shown.Text(Envelope.NameOf(request.Body)), Shown.Json(Envelope.JsonOf(request.Body))),
+    };
+
+    public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) => _refusals.In(result);
+
+    /// <summary>Reports a timer that did not succeed. No client receives its response.</summary>
+    public void OnTimer(in CommandContext context, byte[] call, byte[] answer)
+    {
+        if (answer[0] != (byte)AnswerKind.Answer)
+            TimerRan?.Invoke(context, Envelope.Command(RequestKind.Command, new byte[Envelope.IdBytes], deadline: 0, call), answer);
+    }
+
+    private static byte[] ParseKey(ITable table, string text)
+    {
+        var key = new ArrayBufferWriter<byte>();
+        try
+        {
+            table.KeyFormat.Parse(text, key);
+            return [.. table.Prefix, .. key.WrittenSpan];
+        }
+        catch (Exception exception) when (exception is FormatException or OverflowException or ArgumentException or JsonException
+            or InvalidOperationException)
+        {
+            throw InspectionException.Usage($"the key is '{text}'; allowed in the table {table.Name}: {table.KeyFormat.Name}");
+        }
+    }
+
+    private static JsonNode? KeyOf(ITable table, byte[] key)
+    {
+        ReadOnlySpan<byte> rest = key.AsSpan(table.Prefix.Length);
+        var json = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(json))
+            table.KeyFormat.WriteJson(ref rest, writer);
+        return JsonNode.Parse(json.WrittenSpan);
+    }
+
+    private static JsonObject DescribeTimer(byte[] key, Excerpt call) => Shown.Marked(
+        new JsonObject
+        {
+            ["due"] = Shown.Time(DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(MaxTime, OwnKeys.NumberOf(key)))),
+            ["number"] = BinaryPrimitives.ReadInt64BigEndian(OwnKeys.RestOf(key)),
+            ["name"] = Encoding.UTF8.GetString(Envelope.NameOf(call.Bytes)),
+            ["command"] = Shown.Json(Envelope.JsonOf(call.Bytes)),
+        },
+        call);
+
+    private static JsonObject DescribeChange(byte[] key, Excerpt stored)
+    {
+        var number = OwnKeys.NumberOf(key);
+        if (stored.IsTruncated || ChangeEncoding.TryRead(number, stored.Bytes) is not { } change)
+            return Shown.Marked(new JsonObject { ["number"] = number, ["height"] = ChangeEncoding.HeightOf(stored.Bytes) }, stored);
+        return new JsonObject
+        {
+            ["number"] = number,
+            ["height"] = change.Height.Number,
+            ["time"] = Shown.Time(change.Time),
+            ["kind"] = change.StartsVersion ? "version" : change.IsFromTimer ? "timer" : "command",
+            ["caller"] = change.Caller?.Name,
+            ["authority"] = change.Caller?.Authority,
+            ["name"] = change.Name,
+            ["command"] = Shown.Json(change.Command.Span),
+            ["response"] = Shown.Json(change.Answer.Span),
+            ["rows"] = change.Rows is { } rows ? new JsonArray([.. rows.Select(DescribeRow)]) : null,
+        };
+    }
+
+    private static JsonObject DescribeRow(RowChange row) => new()
+    {
+        ["table"] = row.Table,
+        ["key"] = Shown.Json(row.Key.Span),
+        ["row"] = row.IsRemoved ? null : Shown.Json(row.Row.Span),
+    };
+}
