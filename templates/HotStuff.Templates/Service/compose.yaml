@@ -38,6 +38,14 @@ services:
         done
         chown -R app:app key-?
     volumes: ["keys:/keys", "key-0:/key-0", "key-1:/key-1", "key-2:/key-2", "key-3:/key-3"]
+  # Operator commands for replica 0, which accepts them only on its loopback address: docker compose run --rm pbm inspect tables
+  pbm:
+    build:
+      <<: *build
+      target: tool
+    profiles: [tools]
+    network_mode: service:replica-0
+    entrypoint: ["hotstuff", "pbm"]
   replica-0:
     <<: *replica
     ports: ["127.0.0.1:5000:5000", "127.0.0.1:5080:8080"]
