@@ -87,7 +87,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
 
-    IInspectedChain? IOperatedNode.Inspected => _actors.Inspected;
+    InspectedReplica? IOperatedNode.Inspected => _actors.Inspected;
 
     ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries { get; } = [];
 

@@ -30,6 +30,7 @@ internal static class OperatingCommands
         new("backup", () => new BackupCommand()),
         new("restore", () => new RestoreCommand()),
         new("audit", () => new AuditCommand()),
+        new("inspect", () => new InspectCommand()),
         new("client-key", () => new ClientKeyCommand()),
         new("grant", () => new GrantCommand()),
         new("revoke", () => new RevokeCommand()),

@@ -1,22 +1,21 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Operator;
 
 /// <summary>Formats a <see cref="ResultShape.Page"/>. Values are shown in full, so that an operator can copy a key.</summary>
 internal static class PageText
 {
-    public const string Items = "items";
-
     // One long value must not widen all lines.
-    private const int MaxWidth = 60;
+    private const int MaxWidth = 80;
 
     private const int AuthorityDigits = 8;
 
     /// <summary>Columns without any value are left out.</summary>
     public static IEnumerable<string> Lines(JsonNode page)
     {
-        JsonObject[] items = [.. ((page as JsonObject)?[Items] as JsonArray ?? []).OfType<JsonObject>()];
+        JsonObject[] items = [.. ((page as JsonObject)?["items"] as JsonArray ?? []).OfType<JsonObject>()];
         var names = items.OrderByDescending(item => item.Count).SelectMany(item => item.Select(field => field.Key))
             .Distinct(StringComparer.Ordinal)
             .Where(name => Array.Exists(items, item => item[name] is not (null or JsonArray { Count: 0 })))
@@ -35,7 +34,7 @@ internal static class PageText
     private static string TextOf(string name, JsonNode? value)
     {
         if (value?.GetValueKind() != JsonValueKind.String)
-            return value?.ToJsonString(ResultJson.Compact) ?? "-";
+            return value?.ToJsonString(Shown.Compact) ?? "-";
         var text = value.GetValue<string>();
         return name == "authority" ? text[..Math.Min(text.Length, AuthorityDigits)] : text;
     }

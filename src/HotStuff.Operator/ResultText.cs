@@ -29,10 +29,6 @@ public static class ResultText
         return result.Note is { } note ? lines.Append(Clean(note)) : lines;
     }
 
-    /// <summary>Formats a result as text, or its data as indented JSON.</summary>
-    internal static IEnumerable<string> Format(CommandResult result, bool asJson) =>
-        asJson ? result.Data.ToJsonString(ResultJson.Indented).Split(Environment.NewLine) : Lines(result);
-
     /// <summary>Neutralizes control characters, which could manipulate a terminal.</summary>
     public static string Clean(string text) => PlainText.Of(text);
 

@@ -20,7 +20,7 @@ public sealed class AuctionsWebTests : IDisposable
     }
 
     [Fact]
-    public async Task The_service_answers_refuses_streams_its_changes_stops_and_is_rehearsed()
+    public async Task The_service_answers_refuses_streams_its_changes_stops_and_is_inspected_and_rehearsed()
     {
         (await HotStuffProcess.RunAsync("keygen", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}", "--out", _folder.Path)).Succeeded();
         using var service = new SampleProcess("dotnet", _folder.Path, Program, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key");
@@ -49,8 +49,17 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.Equal(("2", "CloseLot"), (events.Current.EventId, events.Current.EventType));
         Assert.Equal(lot, JsonNode.Parse(events.Current.Data)!["answer"]!["id"]!.ToString());
 
+        string[] backup = [_folder.File("backup"), "--genesis", _folder.File("genesis.json")];
+        (await HotStuffProcess.RunAsync(["backup", .. backup, "--key", _folder.File("replica-0.key")])).Succeeded();
+
         Assert.Equal(0, (await service.InterruptAsync()).ExitCode);
         Assert.False(await events.MoveNextAsync().Soon());
+
+        string[] inspect = ["inspect", .. backup, "--program", Program];
+        Assert.Matches("refused +NoSuchLot", (await HotStuffProcess.RunAsync([.. inspect, "refusals", "-n", "5"])).Succeeded());
+        (await HotStuffProcess.RunAsync([.. inspect, "--export", _folder.File("rows")])).Succeeded();
+        var row = JsonNode.Parse(Assert.Single(await File.ReadAllLinesAsync(_folder.File("rows"))))!;
+        Assert.Equal($"lots {lot} true", $"{row["table"]} {row["key"]} {row["row"]!["isClosed"]}");
 
         string[] chain = ["--data", _folder.File("data"), "--genesis", _folder.File("genesis.json")];
         Assert.Contains("the same results and states", (await HotStuffProcess.RunAsync(["rehearse", Program, Program, .. chain])).Succeeded(), StringComparison.Ordinal);

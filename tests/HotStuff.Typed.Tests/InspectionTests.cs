@@ -154,7 +154,7 @@ public sealed class InspectionTests
         Assert.Single(await ItemsAsync("inspect refusals -w audit"));
         Assert.Contains(block, command => (string?)command!["name"] == "Stock" && (int?)command["command"]!["count"] == 2000);
         Assert.Contains(
-            "no block at height 999999: it has the blocks from 1 to",
+            "no block at height 999999: the stored blocks are 1 to",
             (await Assert.ThrowsAsync<CommandProblemException>(() => ItemsAsync("inspect block 999999"))).Message,
             StringComparison.Ordinal);
         Assert.True((await Assert.ThrowsAsync<CommandProblemException>(() => ItemsAsync("inspect rows lots"))).IsUsage);

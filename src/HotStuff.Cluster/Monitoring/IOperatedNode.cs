@@ -53,7 +53,7 @@ public interface IOperatedNode : IOpsMember
     internal string? DataDirectory => null;
 
     /// <summary>The replica's state and blocks; null if they cannot be inspected.</summary>
-    internal IInspectedChain? Inspected => null;
+    internal InspectedReplica? Inspected => null;
 
     /// <summary>Expiry times of the certificates and grants in use. Each port registers its own.</summary>
     internal ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries => [];

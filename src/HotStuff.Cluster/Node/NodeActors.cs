@@ -40,7 +40,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     public IActorRef Feed { get; private set; } = ActorRefs.Nobody;
 
     public IActorRef Backups { get; private set; } = ActorRefs.Nobody;
-    public IInspectedChain? Inspected { get; private set; }
+
+    public InspectedReplica? Inspected { get; private set; }
 
     /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
     public ClientSignatures? ClientSignatures { get; private set; }

@@ -7,6 +7,8 @@ namespace HotStuff.CommandLine;
 /// <summary>Sends commands to one node and prints the responses. Connects and reconnects on demand.</summary>
 internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter output, bool asJson) : IAsyncDisposable
 {
+    private static readonly JsonSerializerOptions Indented = new(StateMachine.Shown.Compact) { WriteIndented = true };
+
     private CommandClient? _client;
 
     public CommandEndpoint Endpoint => endpoint;
@@ -16,6 +18,13 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     /// <summary>Whether a person is asked before the node signs an epoch.</summary>
     public bool Asks { get; init; }
+
+    /// <summary>Prints a result as text, or its data as JSON.</summary>
+    public static void Write(TextWriter output, CommandResult result, bool asJson)
+    {
+        foreach (var line in asJson ? result.Data.ToJsonString(Indented).Split(Environment.NewLine) : ResultText.Lines(result))
+            output.WriteLine(Shown(line));
+    }
 
     /// <exception cref="CommandConnectionException">Connecting failed.</exception>
     /// <exception cref="CommandProblemException">Another node than the expected one answers.</exception>
@@ -77,11 +86,11 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
                 line =>
                 {
                     isStream = true;
-                    output.WriteLine(asJson ? JsonSerializer.Serialize(line, ResultJson.Indented) : Shown(line));
+                    output.WriteLine(asJson ? JsonSerializer.Serialize(line, Indented) : Shown(line));
                 },
                 cancellationToken);
             if (result is not null)
-                Write(result);
+                Write(output, result, asJson);
         }
         catch (OperationCanceledException) when (isStream)
         {
@@ -111,12 +120,6 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
     // Local clusters share their default name and ports, so only the chain id tells them apart.
     private static bool IsExpected(CommandClient client, ReplicaId replica, ChainId chain) =>
         client.Name == replica.ToString() && (client.ChainId is null || client.ChainId == chain.Hash.ToString());
-
-    private void Write(CommandResult result)
-    {
-        foreach (var line in ResultText.Format(result, asJson))
-            output.WriteLine(Shown(line));
-    }
 
     // The line may contain untrusted names and versions.
     private static string Shown(string line) => Console.IsOutputRedirected ? line : Printable.Of(line);

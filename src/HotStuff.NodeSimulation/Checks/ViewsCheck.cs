@@ -9,14 +9,15 @@ internal static class ViewsCheck
     private static readonly Paging Page = new(Limit: 50);
 
     /// <summary>Describes a view that is wrong; null if there is none, or the replica cannot show its views.</summary>
-    public static async Task<string?> FindProblemAsync(IInspectedChain replica, CommittedChain chain)
+    public static async Task<string?> FindProblemAsync(InspectedReplica replica, CommittedChain chain)
     {
         try
         {
             var (height, refusals) = await replica.ReadAsync(state => state.Refusals(caller: null, Page), CancellationToken.None);
             if (refusals.Items.Any(refusal => (long)refusal["height"]! > height.Number))
                 return $"lists a refusal above its height {height.Number}";
-            if (chain.Find(height) is { } block && replica.Commands(height, Page) is { Next: null } commands
+            var newest = new ViewRequest(InspectedView.Block, Page.Limit) { BlockHeight = height.Number };
+            if (chain.Find(height) is { } block && await replica.ListAsync(newest, CancellationToken.None) is (_, { Next: null } commands)
                 && commands.Items.Count() != block.CommandCount)
             {
                 return $"does not list the {block.CommandCount} commands of the block at height {height.Number}";

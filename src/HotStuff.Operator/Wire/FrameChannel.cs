@@ -16,7 +16,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
 
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
-        MaxDepth = ResultJson.MaxDepth,
+        MaxDepth = StateMachine.Shown.MaxDepth,
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,

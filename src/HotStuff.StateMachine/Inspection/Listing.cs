@@ -1,12 +1,16 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
 /// <summary>One page of a view.</summary>
 /// <param name="Items">Decoded from copies during the enumeration, so another thread than the executor's can do that work.</param>
 /// <param name="Next">The cursor of the next page; null on the last page.</param>
-internal sealed record Listing(IEnumerable<JsonObject> Items, string? Next);
+internal sealed record Listing(IEnumerable<JsonObject> Items, string? Next)
+{
+    public JsonObject ToJson(Height height) => new() { ["height"] = height.Number, ["items"] = new JsonArray([.. Items]), ["next"] = Next };
+}
 
 /// <summary>Selects one page of a view.</summary>
 /// <param name="Limit">The maximum number of items.</param>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
@@ -10,7 +11,14 @@ namespace HotStuff.StateMachine;
 /// <summary>Converts untrusted bytes to the values that views show. No input makes it throw.</summary>
 internal static class Shown
 {
+    /// <summary>A row may have 64 levels, and a page wraps it in a few more.</summary>
+    public const int MaxDepth = 80;
+
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
+
+    /// <summary>Writes views on one line. As little as possible is escaped, to keep users' text readable.</summary>
+    public static JsonSerializerOptions Compact { get; } =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = MaxDepth };
 
     /// <summary>UTF-8 as it is, a backslash doubled, and control characters and invalid bytes as \xNN.</summary>
     public static string Text(ReadOnlySpan<byte> bytes)
