@@ -39,6 +39,8 @@ internal sealed record Ending(string Reason, int ExitCode)
     public static Ending? Of(Exception problem) => problem switch
     {
         ProblemException known => new(known.Message, known.ExitCode),
+        StateMachine.InspectionException view =>
+            new(view.Message, view.IsUsage ? CommandLine.ExitCode.BadUsage : CommandLine.ExitCode.Failed),
         ConfigurationProblemException or SettingsException => new(problem.Message, CommandLine.ExitCode.BadUsage),
         StoreException { IsWrongDirectory: true } => new($"hotstuff.data-directory: {problem.Message}", CommandLine.ExitCode.BadUsage),
         // Scripts pass unset variables as empty arguments.
