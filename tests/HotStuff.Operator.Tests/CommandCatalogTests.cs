@@ -48,7 +48,7 @@ public sealed class CommandCatalogTests
     }
 
     [Theory]
-    [InlineData("", "actor,cluster,epoch,exit,hotstuff,log")]
+    [InlineData("", "actor,cluster,epoch,exit,hotstuff,inspect,log")]
     [InlineData("cl", "cluster")]
     [InlineData("cluster ", "down,down-unreachable,join,leave,show,status,tail")]
     [InlineData("cluster do", "down,down-unreachable")]

@@ -71,7 +71,7 @@ internal sealed record RowSelection(string Table)
 
     public bool IsDescending { get; init; }
 
-    /// <summary>Narrows the range of the whole table. <paramref name="endOf"/> gives the upper bound of the keys that match a key.</summary>
+    /// <summary>Narrows a table's range. <paramref name="endOf"/> gives the upper bound of the keys that match a key.</summary>
     public ListedRange Within(ListedRange table, Func<string, byte[]> parse, Func<byte[], byte[]> endOf)
     {
         var range = table.From(From is null ? null : parse(From)).Before(Before is null ? null : parse(Before));
