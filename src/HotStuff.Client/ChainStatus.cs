@@ -42,6 +42,9 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     public Height Height => Replicas.OfType<NodeStatus>().Select(replica => replica.Executed).OrderDescending()
         .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
 
+    /// <summary>The observers, if <see cref="ClientOptions.AsksObservers"/> is set. Their statuses are only for display.</summary>
+    internal IReadOnlyList<Follower> Observers { get; init; } = [];
+
     /// <summary>Why <see cref="Configuration"/> must not be treated as the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
 
@@ -73,6 +76,11 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
             return $"the binary of {string.Join(", ", old)} does not support incremental snapshots: upgrade it first";
         if (next.Limits.MaxResultBytes is not null && old.Count > 0)
             return $"the binary of {string.Join(", ", old)} does not support maxResultBytes (--wide): upgrade it first";
+        // The same builds that report the version of their rules support observers.
+        var withoutObservers = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is { RulesVersion: null })
+            .Intersect(next.Committee.Members).ToList();
+        if (!next.Observers.IsEmpty && Configuration.Observers.IsEmpty && withoutObservers.Count > 0)
+            return $"the binary of {string.Join(", ", withoutObservers)} does not support observers: upgrade it first";
         var away = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is null)
             .Intersect(next.Committee.Members).ToList();
         return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty

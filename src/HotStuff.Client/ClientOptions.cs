@@ -92,6 +92,9 @@ public sealed record ClientOptions
     /// <summary>Whether status requests ask for the pending epoch, which can be large.</summary>
     internal bool AsksForPendingEpoch { get; init; }
 
+    /// <summary>Whether a status request also goes to the observers. No other request does, so that none waits for an observer.</summary>
+    internal bool AsksObservers { get; init; }
+
     /// <summary>Sockets, threads and randomness; simulations replace them.</summary>
     internal HostRuntime Runtime { get; init; } = HostRuntime.Default;
 

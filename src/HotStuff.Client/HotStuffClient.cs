@@ -124,8 +124,12 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         ArgumentNullException.ThrowIfNull(options);
         await using var connection = new ClusterConnection(options);
         // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
-        var first = await AskOnceAsync();
-        return first.WhyOutdated is not null && await connection.WaitForProofAsync(timeout, cancellation) ? await AskOnceAsync() : first;
+        var chain = await AskOnceAsync();
+        if (chain.WhyOutdated is not null && await connection.WaitForProofAsync(timeout, cancellation))
+            chain = await AskOnceAsync();
+        return options.AsksObservers
+            ? chain with { Observers = await ObserverNodeStatus.AskAsync(connection, options, chain, timeout, cancellation) }
+            : chain;
 
         async Task<ChainStatus> AskOnceAsync()
         {

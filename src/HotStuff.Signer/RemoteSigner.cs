@@ -50,7 +50,7 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
     }
 
     /// <inheritdoc/>
-    public bool HasKeysOf(Validator validator) => keys == ReplicaPublicKeys.Of(validator);
+    public bool HasKeysOf(Validator validator) => keys.AreOf(validator);
 
     /// <inheritdoc/>
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last)

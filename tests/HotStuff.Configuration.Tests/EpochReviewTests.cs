@@ -161,6 +161,7 @@ public sealed class EpochReviewTests
         string text => [(path, $"{text}a")],
         ChainId => [(path, new ChainId(Digest.Of([1])))],
         ImmutableArray<string> texts => [(path, texts.Add(Alpha))],
+        ImmutableArray<Validator> { IsEmpty: true } => [(path, ImmutableArray.Create(Strangers[0] with { Replica = new ReplicaId(9) }))],
         ImmutableArray<Validator> all => Variants(all[^1], path).Select(one => (one.Path, (object)all.SetItem(all.Length - 1, (Validator)one.Value))),
         ProtocolLimits or ReplicaAddress or ReplicaPorts or ReplicaId or Epoch => Variants(value, path),
         null when type == typeof(int?) => [(path, 1)],

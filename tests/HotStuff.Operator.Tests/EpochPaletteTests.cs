@@ -26,6 +26,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
             [
                 "epoch                     0",
                 "validators                [r0,r1,r2,r3]",
+                "observers                 []",
                 "replica                   r1",
                 "height                    13",
                 "connected                 [r0,r2]",
@@ -39,6 +40,16 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
         Node.Self = new ReplicaId(4);
         Assert.Contains("following                 [r4]", await LinesAsync("epoch status"));
+    }
+
+    [Fact]
+    public async Task A_draft_can_add_an_observer_with_its_key_file()
+    {
+        await LinesAsync("epoch draft --add 1 --as-observers --hosts audit.example");
+
+        var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json")).Configuration;
+        Assert.Equal(Current.Committee.Members, next.Committee.Members);
+        ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next).Dispose();
     }
 
     [Fact]
@@ -292,7 +303,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Theory]
-    [InlineData("-r 3 -k 3", "replica 3 is named twice; it may appear only once across --replace, --remove and --rotate")]
+    [InlineData("-r 3 -k 3", "replica 3 is named twice; it may appear only once across --replace, --remove, --rotate and --promote")]
     [InlineData("-d 9", "--remove has '9'; allowed: numbers of replicas: 0, 1, 2, 3")]
     [InlineData("-a 2 -n e.example", "--hosts names 1 hosts; allowed: one for each of the 2 new replicas")]
     public async Task An_invalid_draft_writes_nothing(string options, string problem)

@@ -40,6 +40,24 @@ public sealed class ServedCheckpointsTests
     }
 
     [Fact]
+    public void All_observers_together_pin_one_checkpoint_and_one_that_keeps_asking_must_give_way()
+    {
+        var (hostile, honest) = (new ReplicaId(4), new ReplicaId(5));
+        var served = new ServedCheckpoints(_time) { Observers = () => new ObserverNodes([hostile, honest], 2) };
+        served.Note(Peer, Checkpoint, Limits, () => 0);
+        served.Note(hostile, new Height(80), Limits, () => 0);
+        served.Note(honest, new Height(90), Limits, () => 0);
+        Assert.Equal([new Height(80), Checkpoint], served.Keep().Order());
+
+        served.Note(hostile, new Height(110), Limits, () => 0);
+        served.Note(honest, new Height(120), Limits, () => 0);
+        Assert.Equal([Checkpoint, new Height(120)], served.Keep().Order());
+
+        served.Note(hostile, new Height(130), Limits, () => 0);
+        Assert.Equal([Checkpoint, new Height(120)], served.Keep().Order());
+    }
+
+    [Fact]
     public void A_peer_that_keeps_asking_pins_about_as_many_bytes_of_blocks_as_the_state_has()
     {
         var served = new ServedCheckpoints(_time);

@@ -31,7 +31,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
         var genesis = options.Genesis;
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
-        Links = new LinkPool(options, ReadGuide(options), identity?.Client, this);
+        UnsignedClient = identity?.Client;
+        Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
         Commands = new CommandPipeline(options, Links, _heights, Queries);
@@ -44,6 +45,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
     }
 
     public HostRuntime Runtime => _options.Runtime;
+
+    /// <summary>The id for Hello; null if commands are signed.</summary>
+    public ClientId? UnsignedClient { get; }
 
     public LinkPool Links { get; }
 

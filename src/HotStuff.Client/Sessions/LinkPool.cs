@@ -276,7 +276,8 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
 
     public Epoch Epoch => configuration.Epoch;
 
-    public Committee Committee => configuration.Committee;
+    /// <summary>The positions in <see cref="All"/>. Only a status request to the observers replaces the validators here.</summary>
+    public Committee Committee { get; init; } = configuration.Committee;
 
     public ImmutableArray<ReplicaLink> All => all;
 

@@ -137,7 +137,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     {
         if (_own is null)
             return;
-        foreach (var link in _peers.Links)
+        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers))
             link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
     }
 

@@ -49,7 +49,7 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
 
     private void Send()
     {
-        foreach (var link in _peers.Links.Where(link => link.Features.HasFlag(LinkFeatures.Checksums)))
+        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => link.Features.HasFlag(LinkFeatures.Checksums)))
         {
             if (_comparison.NextFor(link.Address.Replica) is { } next)
                 link.Target.Tell(WireEncoder.Encode(new ChecksumFrame(link.Own, setup.Self, next)), ActorRefs.NoSender);

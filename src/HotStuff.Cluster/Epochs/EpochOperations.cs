@@ -82,6 +82,8 @@ internal sealed class EpochOperations(
     {
         ArgumentNullException.ThrowIfNull(next);
         var current = epochs.Current;
+        if (epochs.IsObserver)
+            return $"{self} is an observer: submit the epoch to a validator, or with hotstuff epoch submit";
         if (WhyNotKnown(next) is { } unknown)
             return unknown;
 

@@ -23,7 +23,7 @@ internal sealed class EpochTransitions(
                 ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,
-            string.Join(", ", current.Configuration.Committee.Members));
+            EpochReview.NodesOf(current.Configuration.Terms));
         UpdateLinks(renewed, current.Signer);
         clientSignatures?.Renew(current.Signer, current.Verifier);
     }

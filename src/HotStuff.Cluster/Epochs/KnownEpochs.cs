@@ -17,6 +17,7 @@ internal sealed class KnownEpochs
     private volatile string? _nextAsJson;
     private volatile ProtocolLimits _largest;
     private volatile ImmutableHashSet<ReplicaId> _speakers = [];
+    private volatile ObserverNodes _observers = ObserverNodes.None;
 
     /// <summary>Follows the stored handovers from the genesis file.</summary>
     /// <exception cref="ConfigurationProblemException">A handover is invalid.</exception>
@@ -38,9 +39,15 @@ internal sealed class KnownEpochs
     /// <summary><see cref="Next"/> for status replies. It is encoded once, because any client may ask for it.</summary>
     public string? NextAsJson => Next is null ? null : _nextAsJson;
 
-    private IEnumerable<Validator> Guests => Next?.Validators.Where(validator => _chain.Latest.Find(validator.Replica) is null) ?? [];
+    // An observer keeps its address until it is promoted. Otherwise one faulty validator could cut it off with a proposal.
+    private IEnumerable<Validator> Guests => Next is not { } next ? [] : next.Validators
+        .Where(validator => _chain.Latest.Find(validator.Replica) is null)
+        .Select(guest => (next.Epoch == _chain.Latest.Epoch.Next ? _chain.Latest.FindObserver(guest.Replica) : null) ?? guest);
 
-    /// <summary>Whether a replica is a past, current or invited validator.</summary>
+    /// <summary>The past, current and proposed observers. One whose promotion is proposed counts as an invited validator.</summary>
+    public ObserverNodes Observers() => _observers;
+
+    /// <summary>Whether a replica is a past, current or proposed validator or observer.</summary>
     public bool MaySpeak(ReplicaId replica) => _speakers.Contains(replica);
 
     /// <summary>Null for an unknown epoch.</summary>
@@ -128,7 +135,12 @@ internal sealed class KnownEpochs
 
     private void NoteSpeakers()
     {
-        var all = Enumerable.Range(0, (int)_chain.Latest.Epoch.Number + 1).SelectMany(epoch => _chain.Find(new Epoch(epoch))!.Validators);
-        _speakers = [.. all.Select(validator => validator.Replica), .. Guests.Select(guest => guest.Replica)];
+        var epochs = Enumerable.Range(0, (int)_chain.Latest.Epoch.Number + 1).Select(epoch => _chain.Find(new Epoch(epoch))!).ToList();
+        var validators = epochs.SelectMany(epoch => epoch.Validators).Concat(Guests).Select(node => node.Replica).ToImmutableHashSet();
+        var observers = epochs.SelectMany(epoch => epoch.Observers).Concat(Next?.Observers ?? [])
+            .Select(node => node.Replica).ToImmutableHashSet().Except(validators);
+        // The roles come first, so that no observer's message is handled like a validator's.
+        _observers = new ObserverNodes(observers, _chain.Latest.Observers.Length);
+        _speakers = validators.Union(observers);
     }
 }

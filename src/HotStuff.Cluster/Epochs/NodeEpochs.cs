@@ -112,6 +112,12 @@ internal sealed class NodeEpochs
 
     public EpochConfiguration Current => _current;
 
+    /// <summary>Whether another validator exists, from which this node can fetch a lost state.</summary>
+    public bool HasPeers => _current.Validators.Any(validator => validator.Replica != _self);
+
+    /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
+    public bool IsObserver => Known.Observers().Contains(_self);
+
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self
     {
@@ -119,23 +125,37 @@ internal sealed class NodeEpochs
         {
             for (var epoch = _current.Epoch.Number; epoch >= 0; epoch--)
             {
-                if (Known.Chain.Find(new Epoch(epoch))!.Find(_self) is { } described)
+                if (Known.Chain.Find(new Epoch(epoch))!.FindNode(_self) is { } described)
                     return Addresses.Present(described);
             }
 
-            return _next?.Find(_self) is { } joining ? Addresses.Present(joining) : throw new ConfigurationProblemException(
+            return _next?.FindNode(_self) is { } joining ? Addresses.Present(joining) : throw new ConfigurationProblemException(
                 $"{(_signer as IEpochSigner)?.Origin ?? _settings.KeyFile}: {_self} is not a validator of this chain; "
                 + "set hotstuff.next-epoch-file to the file of the epoch in which it joins");
         }
     }
 
-    public IReadOnlyList<PeerAddress> Peers =>
-    [
-        .. Known.LinkedIn(_current.Epoch)
-            .Where(validator => validator.Replica != _self)
-            .Select(validator => Addresses.PresentAmong(validator, _current.Validators.Concat(Known.Chain.Latest.Validators)))
-            .Select(PeerAddressOf),
-    ];
+    /// <summary>
+    /// The linked validators and the observers. An observer is linked to validators only. If two peers have one address, the lower number
+    /// gets it, so an invited validator cannot take another node's.
+    /// </summary>
+    public IReadOnlyList<PeerAddress> Peers
+    {
+        get
+        {
+            var latest = Known.Chain.Latest;
+            var validators = Known.LinkedIn(_current.Epoch);
+            var observers = validators.Any(validator => validator.Replica == _self) ? latest.Observers : [];
+            return
+            [
+                .. validators.Select(validator => Addresses.PresentAmong(validator, _current.Validators.Concat(latest.Terms.Nodes)))
+                    .UnionBy(observers, node => node.Replica)
+                    .Where(node => node.Replica != _self)
+                    .OrderBy(node => node.Replica)
+                    .Select(PeerAddressOf),
+            ];
+        }
+    }
 
     public static PeerAddress PeerAddressOf(Validator validator) =>
         new(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus);
@@ -159,6 +179,8 @@ internal sealed class NodeEpochs
         }
 
         var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion, runtime);
+        if (settings.MovedTo is { } ignored && epochs.IsObserver)
+            throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer must stay at the address that the epoch lists");
         if (settings.MovedTo is { } host)
             epochs.Addresses.Take(epochs.Notice(epochs.Self.Address with { Host = host }));
 
@@ -185,8 +207,8 @@ internal sealed class NodeEpochs
         AddressNotice.Create(_signer, _current.ChainId, address, _time.GetUtcNow());
 
     /// <summary>
-    /// Verifies an identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to learn that
-    /// the epoch has begun.
+    /// Verifies a validator's identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to
+    /// learn that the epoch has begun.
     /// </summary>
     public bool Verify(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
@@ -203,6 +225,12 @@ internal sealed class NodeEpochs
         bool IsValidIn(EpochConfiguration? later) =>
             later?.Epoch > _current.Epoch && later.Identities.Verify(replica, message.Span, signature);
     }
+
+    /// <summary>Also accepts observers, for links only: they may not announce addresses or join the management cluster.</summary>
+    public bool VerifyPeer(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature) =>
+        (Known.Chain.Latest.FindObserver(replica) is null ? _current : Known.Chain.Latest).ObserverIdentities
+            ?.Verify(replica, message.Span, signature) == true
+        || Verify(replica, message, signature);
 
     /// <summary>
     /// Accepts the identity keys of the latest verified epoch until this replica reaches that epoch; false if it already has. Callable from
@@ -311,7 +339,7 @@ internal sealed class NodeEpochs
         // A finished epoch needs no more signatures, and peers accept only the latest keys.
         if (_certified?.Latest is { } latest && latest.Epoch > configuration.Epoch && latest.Find(_self) is not null)
             configuration = latest;
-        if (configuration.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
+        if (configuration.FindNode(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
             return _signer;
         // With an empty disk the replica starts in a past epoch. Until peers bring it up to date, no replica counts its signatures.
         if (configuration.Epoch < _next?.Epoch && _next.Find(_self) is { } later && own.HasKeysOf(later))
@@ -334,7 +362,7 @@ internal sealed class NodeEpochs
         for (var number = before.Number - 1; number >= 0; number--)
         {
             var epoch = new Epoch(number);
-            if ((Known.Chain.Find(epoch) ?? _certified?.Find(epoch))?.Find(_self) is { } validator && keys.HasKeysOf(validator))
+            if ((Known.Chain.Find(epoch) ?? _certified?.Find(epoch))?.FindNode(_self) is { } validator && keys.HasKeysOf(validator))
                 return epoch;
         }
 

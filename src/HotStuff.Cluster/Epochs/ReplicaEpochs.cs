@@ -47,7 +47,8 @@ internal sealed class ReplicaEpochs(
     /// <summary>Answers a replica in another epoch, or learns a later epoch from it.</summary>
     public void OnOther(OtherEpoch other, PeersSnapshot peers)
     {
-        if (peers.Find(other.From) is not { } link)
+        // It takes f+1 peers to show that a later epoch exists, and an observer does not count.
+        if (peers.Find(other.From) is not { } link || (link.IsObserver && other.Message.Epoch > _current))
             return;
         var committee = factory.Known.Chain.Find(_current)!.Committee;
         var answer = other.Message is EpochEnd end && Learn(end.Handover)

@@ -13,13 +13,16 @@ internal sealed class OpsMembership(
     /// <summary>Null while the replica is not a member.</summary>
     public OpsSystem? Current => _ops is { HasEnded: false } ops ? ops : null;
 
-    /// <summary>Joins and shares the <paramref name="feed"/> actor's frames. False if disabled, a member already, or stopping.</summary>
+    /// <summary>
+    /// Joins and shares the <paramref name="feed"/> actor's frames. False if disabled, a member already, stopping, or an observer: any
+    /// member can remove the others.
+    /// </summary>
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public bool Join(IActorRef feed)
     {
         lock (_lock)
         {
-            if (!settings.Ops.Enabled || Current is not null || shutdown.HasBegun)
+            if (!settings.Ops.Enabled || Current is not null || shutdown.HasBegun || epochs.IsObserver)
                 return false;
             var address = epochs.Self.Address;
             var seeds = epochs.Current.Validators.Take(2).Select(validator => validator.Address.At(validator.Address.Ports.Ops)).ToList();

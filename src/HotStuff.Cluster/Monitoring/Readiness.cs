@@ -36,9 +36,11 @@ internal sealed record Readiness(FormattableString? Problem)
         if (status.DivergedAt is { } diverged)
             return $"it diverged from other replicas at block {diverged.Number}";
         var committee = node.Configuration.Committee;
-        if (!committee.Contains(node.Self))
+        var isObserver = node.Configuration.FindObserver(node.Self) is not null;
+        if (!committee.Contains(node.Self) && !isObserver)
             return $"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain";
-        var needed = committee.Quorum - 1;
+        // An observer needs only one honest source.
+        var needed = isObserver ? committee.OneHonest : committee.Quorum - 1;
         if (status.PeersProven < needed)
             return $"{status.PeersProven} peers have proven who they are, {needed} are needed";
         if (protocol.IsRemembering)

@@ -29,8 +29,11 @@ internal sealed class StatusReporter(
         return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
     }
 
-    public async Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) =>
-        new((await AskAsync(withDigest: false, cancellation)).Peers.Links.Select(link => link with { Proven = IsReached(link) }));
+    public async Task<PeersSnapshot> PeersAsync(CancellationToken cancellation)
+    {
+        var peers = (await AskAsync(withDigest: false, cancellation)).Peers;
+        return new(peers.Links.Concat(peers.Observers).Select(link => link with { Proven = IsReached(link) }));
+    }
 
     /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
     public async Task<bool> HasStartedAsync()

@@ -20,7 +20,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private readonly IReplicaStore _store = opened.Store;
     private readonly NodeEpochs _epochs = opened.Epochs;
     private readonly ExecutedHeight _executed = new();
-    private readonly ServedCheckpoints _served = new(opened.Runtime.Time);
+    private readonly ServedCheckpoints _served = new(opened.Runtime.Time) { Observers = opened.Epochs.Known.Observers };
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
     private IStateBackend _backend = HeapState.Unused;
@@ -96,6 +96,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Executor = executor,
             Sync = sync,
             Gateway = gateway,
+            ObserverRelay = StartWatched("observers", ObserverNodeRelay.Props(peers)),
             Writer = writer,
             Filter = misbehave?.Invoke(replica),
             Misbehave = misbehave,
@@ -134,7 +135,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return new StoredState(new StoredState.Setup(state, genesis.ChainId, _store, disk, settings.State.IsOnDisk)
         {
             Runtime = opened.Runtime,
-            HasPeers = _epochs.Current.Committee.Size > 1,
+            HasPeers = _epochs.HasPeers,
             SnapshotDamaged = WarnOfDamage,
             Passes = settings.State.Passes ?? (_ => { }),
             BatchCommands = settings.State.BatchCommands,
@@ -197,6 +198,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
             HasOldKey = _epochs.HasOldKey,
+            Observers = _epochs.Known.Observers,
             Features = LinkFeatures.Fragments | LinkFeatures.Checksums
                 | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
         });
@@ -243,7 +245,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Checksums = Checksums,
             Store = _store,
             StoreKeepsBlocks = settings.Durability != Durability.Memory,
-            HasPeers = current.Committee.Size > 1,
+            HasPeers = _epochs.HasPeers,
             Gateway = gateway,
             Snapshots = snapshots,
             Counters = Counters,
@@ -279,6 +281,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Store = _store,
             Backend = _backend,
             Served = _served,
+            Observers = _epochs.Known.Observers,
             Peers = peers,
             Counters = Counters,
         });
@@ -315,7 +318,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// </summary>
     private bool VerifyHandshake(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
-        var isValid = _epochs.Verify(replica, message, signature);
+        var isValid = _epochs.VerifyPeer(replica, message, signature);
         if (isValid && _epochs.Peers.FirstOrDefault(known => known.Replica == replica) is { } peer)
             ConsensusSystem.Reconsider(_system, peer);
         return isValid;

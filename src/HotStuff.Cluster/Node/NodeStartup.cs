@@ -89,9 +89,10 @@ internal static class NodeStartup
             genesis.Limits.Largest,
             () => epochs.MaxFrameBytes,
             replicaAt => new ReplicaSecurity(
-                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, environment.Runtime.Time)
+                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.VerifyPeer, replicaAt, environment.Runtime.Time)
             {
                 MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
             },
-            loggers);
+            loggers,
+            epochs.Known.Observers);
 }

@@ -41,6 +41,9 @@ internal sealed record ConsensusSetup
 
     public required IActorRef Gateway { get; init; }
 
+    /// <summary>The <see cref="ObserverNodeRelay"/>.</summary>
+    public IActorRef ObserverRelay { get; init; } = ActorRefs.Nobody;
+
     /// <summary>The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</summary>
     public required IActorRef? Writer { get; init; }
 

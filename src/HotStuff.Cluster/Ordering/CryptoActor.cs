@@ -195,6 +195,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
         if (message.LinkToken is not null)
             frame.Source?.Prove(message.From);
+        // The gate has applied this rule only if the connection was already authenticated.
+        if (_peers.Find(message.From)!.IsObserver && !ObserverNodeGate.Allows(frame.Manifest, frame.Size))
+            return default;
         var outcome = Checked(message, frame);
         if (outcome.Refusal is Refusal.BadSignature)
             frame.Source?.Refuse(TransportRefusal.Forged);

@@ -23,6 +23,17 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
     public Queue<ReplicaEvent> FollowUps { get; } = [];
 
+    /// <summary>Sends a message to several peers. It is encoded once, unless it carries each link's token.</summary>
+    public static void SendToEach(IEnumerable<PeerLink> links, ConsensusMessage message)
+    {
+        OutboundFrame? shared = null;
+        foreach (var link in links)
+        {
+            var frame = WireCodec.HasToken(message.Type) ? WireEncoder.Encode(message, link.Own) : shared ??= WireEncoder.Encode(message);
+            link.Target.Tell(frame, ActorRefs.NoSender);
+        }
+    }
+
     /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
     private void LogOldRecord(View floor)
     {
@@ -191,13 +202,9 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     private void Broadcast(Effect.Broadcast broadcast)
     {
         var message = broadcast.Message;
-        OutboundFrame? shared = null;
-        foreach (var link in Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica)))
-        {
-            var frame = WireCodec.HasToken(message.Type) ? WireEncoder.Encode(message, link.Own) : shared ??= WireEncoder.Encode(message);
-            link.Target.Tell(frame, ActorRefs.NoSender);
-        }
-
+        SendToEach(Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica)), message);
+        if (!Peers.Observers.IsEmpty)
+            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message));
         if (message is Proposal proposal)
             setup.Traces?.Proposed(proposal.Block);
     }

@@ -68,9 +68,10 @@ public static class ConsensusSystem
         ProtocolLimits largest,
         Func<int> maxFrameBytes,
         Func<Func<Address, ReplicaId?>, ReplicaSecurity>? secure,
-        IReadOnlyList<string>? loggers)
+        IReadOnlyList<string>? loggers,
+        Func<ObserverNodes>? observers = null)
     {
-        var gate = new PeerGateSetup(peers) { MaxFrameBytes = maxFrameBytes };
+        var gate = new PeerGateSetup(peers) { MaxFrameBytes = maxFrameBytes, Observers = observers ?? (() => ObserverNodes.None) };
         var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate);
         var config = Config(settings, self, largest, loggers);
         if (secure is not null)

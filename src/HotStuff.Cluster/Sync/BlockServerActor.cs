@@ -26,7 +26,7 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         _server = new SyncServer(new SyncStore(setup.Store, setup.Backend, setup.Chain), setup.LimitsIn, MaxBytesIn, setup.Served);
-        _queues = new RequestQueues<Serve>(Answer);
+        _queues = new RequestQueues<Serve>(Answer) { Observers = setup.Observers };
     }
 
     /// <inheritdoc/>

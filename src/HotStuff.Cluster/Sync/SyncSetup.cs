@@ -28,6 +28,8 @@ internal sealed record SyncSetup
     /// <summary>Records the checkpoints that peers are fetching.</summary>
     public required ServedCheckpoints? Served { get; init; }
 
+    public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
+
     public required IActorRef Peers { get; init; }
 
     public required NodeCounters Counters { get; init; }

@@ -122,7 +122,7 @@ internal sealed class PbmCommand : HostCommand
         var epoch = EpochConfiguration.Of(directory.LoadGenesis());
         if (epoch.Find(replica) is null && File.Exists(directory.EpochFile(replica)))
             epoch = NextEpoch.Load(directory.EpochFile(replica)).Configuration;
-        return epoch.Find(replica) is { } validator
+        return epoch.FindNode(replica) is { } validator
             ? (validator, epoch.ChainId)
             : throw ProblemException.Usage(
                 $"{_replica.Name} is '{replica.Index}'; allowed: 0 to {epoch.Validators.Length - 1}, or HOST:PORT for a later replica");

@@ -7,11 +7,11 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff status</c>: shows the status of all replicas in one table.</summary>
 internal sealed class StatusCommand : HostCommand
 {
-    private readonly CurrentReplicas _current = new();
+    private readonly CurrentReplicas _current = new() { AsksObservers = true };
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public StatusCommand()
-        : base("status", "Shows view, leader, height, lock, lag, peers and version of all replicas.")
+        : base("status", "Shows view, leader, height, lock, lag, peers and version of all replicas and observers.")
     {
         _current.AddTo(this);
         Options.Add(_json);
@@ -23,12 +23,16 @@ internal sealed class StatusCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var (epoch, answers) = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
+        var chain = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
+        var (epoch, answers) = chain;
         var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
-        var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray();
+        var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest, isObserver: false))
+            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, highest, isObserver: true)))
+            .ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
-        Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers));
+        Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers, chain.Observers));
 
+        // The exit code says whether the chain is healthy, so no observer can change it.
         if (answers.OfType<NodeStatus>().Where(status => status.DivergedAt is not null).ToList() is [_, ..] diverged)
         {
             throw new ProblemException(
@@ -43,7 +47,7 @@ internal sealed class StatusCommand : HostCommand
     }
 
     /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>
-    private static object Report(Validator validator, NodeStatus? status, long highest) => new
+    private static object Report(Validator validator, NodeStatus? status, long highest, bool isObserver) => new
     {
         Id = validator.Replica.Index,
         Address = validator.Address.At(validator.Address.Ports.Client),
@@ -60,5 +64,6 @@ internal sealed class StatusCommand : HostCommand
         DivergedAt = status?.DivergedAt?.Number,
         status?.Version,
         Rules = status?.RulesVersion,
+        Observer = isObserver,
     };
 }

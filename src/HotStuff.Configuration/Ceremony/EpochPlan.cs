@@ -93,5 +93,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
                 GenesisRules.CheckIdentityKey(source, $"validators[{i}].identityKey", validator.IdentityKey, keys);
             GenesisRules.CheckAddress(source, $"validators[{i}]", validator.Address, endpoints);
         }
+
+        GenesisRules.CheckObservers(source, Terms, keys, endpoints);
     }
 }

@@ -21,6 +21,10 @@ public sealed class EpochConfiguration
             Resilience = ProtocolRules.ResilienceOf(terms.Protocol),
         };
         _identities = new IdentityKeys(Committee, terms.Validators.Select(validator => validator.IdentityKey));
+        if (terms.Observers.IsEmpty)
+            return;
+        ObserverOrder = new Committee(terms.ChainId, terms.Epoch, [.. terms.Observers.Select(observer => observer.Replica)]);
+        ObserverIdentities = new IdentityKeys(ObserverOrder, terms.Observers.Select(observer => observer.IdentityKey));
     }
 
     /// <summary>The chain's name.</summary>
@@ -64,6 +68,15 @@ public sealed class EpochConfiguration
 
     internal EpochTerms Terms { get; }
 
+    /// <inheritdoc cref="EpochTerms.Observers"/>
+    internal ImmutableArray<Validator> Observers => Terms.Observers;
+
+    /// <summary>The observers' positions; null without observers. Its thresholds mean nothing.</summary>
+    internal Committee? ObserverOrder { get; }
+
+    /// <summary>Null without observers. Kept apart from <see cref="Identities"/>, so that no quorum can count an observer.</summary>
+    internal IIdentityKeys? ObserverIdentities { get; }
+
     /// <summary>Returns the configuration of epoch 0.</summary>
     public static EpochConfiguration Of(Genesis genesis) => new(genesis.Terms);
 
@@ -87,6 +100,12 @@ public sealed class EpochConfiguration
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), epoch {Epoch.Number}, {Validators.Length} validators";
+
+    internal Validator? FindObserver(ReplicaId replica) =>
+        ObserverOrder?.PositionOf(replica) is { } position and >= 0 ? Observers[position] : null;
+
+    /// <summary>Finds a validator or an observer.</summary>
+    internal Validator? FindNode(ReplicaId replica) => Find(replica) ?? FindObserver(replica);
 
     internal static EpochConfiguration Create(string source, EpochTerms terms)
     {

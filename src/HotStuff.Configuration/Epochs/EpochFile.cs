@@ -53,14 +53,17 @@ internal static class EpochFile
     }
 
     /// <summary>Decodes the terms without validating them.</summary>
-    public static EpochTerms DecodeTerms(JsonFields fields) => GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica).Normalized() with
+    public static EpochTerms DecodeTerms(JsonFields fields) => (GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica) with
     {
         ChainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size))),
         Epoch = new Epoch(fields.Integer("epoch", 1, int.MaxValue)),
         StateMachineVersion = fields.Integer("stateMachineVersion", 1, int.MaxValue),
         NextReplica = fields.Integer("nextReplica", 1, EpochRules.MaxReplica + 1),
         Salvage = DecodeSalvage(fields),
-    };
+        Observers = fields.Has("observers")
+            ? [.. fields.Objects("observers", 1, ObserverNodes.Max).Select(one => GenesisFile.DecodeValidator(one, EpochRules.MaxReplica))]
+            : [],
+    }).Normalized();
 
     private static Salvage? DecodeSalvage(JsonFields fields)
     {

@@ -9,8 +9,11 @@ internal static class EpochReview
 
     /// <summary>Identifies a draft. The line ends with the digest, where <c>hotstuff pbm</c> reads it.</summary>
     public static string Headline(string file, NextEpoch next) =>
-        $"{file}: epoch {next.Configuration.Epoch.Number} with {string.Join(", ", next.Configuration.Committee.Members)}, "
-        + $"digest {next.Digest}";
+        $"{file}: epoch {next.Configuration.Epoch.Number} with {NodesOf(next.Configuration.Terms)}, digest {next.Digest}";
+
+    /// <summary>Such as <c>r0, r1, r2, r3 and the observer r4</c>.</summary>
+    public static string NodesOf(EpochTerms terms) => EpochWarnings.Names(terms.Validators)
+        + (terms.Observers.IsEmpty ? "" : $" and the {EpochWarnings.Observers(terms.Observers)}");
 
     /// <summary>Lists the differences. Warnings come last, so that a long list cannot scroll them off the screen.</summary>
     public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<Founder> founders)
@@ -30,7 +33,7 @@ internal static class EpochReview
     [
         "all terms:",
         .. PlainTerms.Lines(next).Select(line => $"  {line}"),
-        .. EpochWarnings.OfItself(next).Select(warning => $"warning: {warning}"),
+        .. EpochWarnings.OfAllTerms(next).Select(warning => $"warning: {warning}"),
     ];
 
     /// <summary>Why a draft is not the one whose digest the operator named; null if it is, or if none was named.</summary>
@@ -50,7 +53,7 @@ internal static class EpochReview
     {
         var old = before.ToDictionary(IdentityOf, StringComparer.Ordinal);
         var kept = after.Select(IdentityOf).ToHashSet(StringComparer.Ordinal);
-        var members = next.Validators.Select(validator => validator.Replica).ToHashSet();
+        var members = next.Nodes.Select(node => node.Replica).ToHashSet();
         List<string> lines = [];
         foreach (var term in after.Where(term => term.Key != "epoch"))
         {

@@ -27,16 +27,22 @@ internal static class EpochRules
             return $"with these limits no later epoch could begin: {tooSmall}";
         if (next.StateMachineVersion < current.StateMachineVersion)
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
-        if (next.Validators.FirstOrDefault(
-            validator => current.Find(validator.Replica) is null && validator.Replica.Index < current.NextReplica) is { } old)
+        if (next.Terms.Nodes.FirstOrDefault(
+            node => current.FindNode(node.Replica) is null && node.Replica.Index < current.NextReplica) is { } old)
             return $"the number of {old.Replica} was already used by another replica; the next free one is {current.NextReplica}";
+        // These two rules let replicas that are in different epochs agree on who is an observer, and on its key.
+        if (next.Observers.FirstOrDefault(observer => current.Find(observer.Replica) is not null) is { } demoted)
+            return $"the validator {demoted.Replica} cannot become an observer; remove it, and add an observer with a new number";
+        if (current.Observers.FirstOrDefault(
+            observer => next.FindNode(observer.Replica) is { } later && later.IdentityKey != observer.IdentityKey) is { } rekeyed)
+            return $"the identity key of the observer {rekeyed.Replica} cannot change; remove it, and add an observer with a new number";
         if (next.Commitments.FirstOrDefault() is { } key && key == current.Commitments.FirstOrDefault()
             && !next.Committee.Members.SequenceEqual(current.Committee.Members))
         {
             return "the members changed but the group key did not: a removed replica could still sign with its old share";
         }
 
-        var expected = Math.Max(current.NextReplica, next.Validators[^1].Replica.Index + 1);
+        var expected = Math.Max(current.NextReplica, next.Terms.Nodes.Max(node => node.Replica.Index) + 1);
         return next.NextReplica == expected ? null : $"nextReplica is {next.NextReplica}, and must be {expected}";
     }
 

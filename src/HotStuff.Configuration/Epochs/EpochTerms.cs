@@ -23,10 +23,17 @@ internal sealed record EpochTerms(
 
     public Salvage? Salvage { get; init; }
 
+    /// <summary>Nodes that follow the chain and never vote, in ascending order. With a threshold scheme they have no share key.</summary>
+    public ImmutableArray<Validator> Observers { get; init; } = [];
+
+    /// <summary>The validators, then the observers.</summary>
+    public IEnumerable<Validator> Nodes => Validators.Concat(Observers);
+
     /// <summary>Converts keys to lower case, and shortens IPv6 addresses.</summary>
     public EpochTerms Normalized() => this with
     {
         Validators = [.. Validators.Select(Normalized)],
+        Observers = [.. Observers.Select(Normalized)],
         Commitments = [.. Commitments.Select(commitment => commitment.ToLowerInvariant())],
     };
 

@@ -9,13 +9,31 @@ internal static class EpochWarnings
     public static IEnumerable<string> Of(EpochTerms current, EpochTerms next) =>
     [
         .. OfLimits(current, next), .. OfAddresses(current, next), .. OfKeys(current, next), .. OfVotes(current, next),
+        .. OfObservers(current.Observers, next),
         .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next),
     ];
 
-    /// <summary>The warnings that do not depend on the current epoch.</summary>
-    public static IEnumerable<string> OfItself(EpochTerms next)
+    /// <summary>The warnings for a reader who does not know the current epoch, to whom every observer may be new.</summary>
+    public static IEnumerable<string> OfAllTerms(EpochTerms next) => [.. OfObservers([], next), .. OfItself(next)];
+
+    public static string Names(IEnumerable<Validator> nodes) => string.Join(", ", nodes.Select(node => node.Replica));
+
+    /// <summary>Such as <c>observers r4, r5</c>.</summary>
+    public static string Observers(IReadOnlyCollection<Validator> nodes) => $"observer{(nodes.Count == 1 ? "" : "s")} {Names(nodes)}";
+
+    private static IEnumerable<string> OfObservers(IReadOnlyCollection<Validator> before, EpochTerms next)
     {
-        if (next.Validators.Where(validator => !Ascii.IsValid(validator.Address.Host)).ToList() is [_, ..] foreign)
+        if (Missing(next.Observers, before) is [_, ..] added)
+            yield return $"whoever holds the keys of the {Observers(added)} can read the whole state and every command, without a grant";
+        if (before.Count == 0 && !next.Observers.IsEmpty)
+            yield return "binaries that do not support observers can no longer follow the chain, which cannot be undone";
+        if (Missing(before, next.Nodes) is [_, ..] removed)
+            yield return $"the {Observers(removed)} can no longer follow the chain";
+    }
+
+    private static IEnumerable<string> OfItself(EpochTerms next)
+    {
+        if (next.Nodes.Where(node => !Ascii.IsValid(node.Address.Host)).ToList() is [_, ..] foreign)
             yield return $"the host of {Names(foreign)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
         if (next.Salvage is { From: var from })
         {
@@ -43,7 +61,7 @@ internal static class EpochWarnings
 
     private static IEnumerable<string> OfAddresses(EpochTerms current, EpochTerms next)
     {
-        if (Changed(current, next, (before, after) => before.Address != after.Address) is [_, ..] moved)
+        if (Changed(current.Nodes, next.Nodes, (before, after) => before.Address != after.Address) is [_, ..] moved)
             yield return $"the address of {Names(moved)} changes; whoever controls the new address can cut the replica off";
     }
 
@@ -55,15 +73,18 @@ internal static class EpochWarnings
             yield return "the group key changes; unless a key ceremony generates it, the drafter can sign for a quorum alone";
         if (Rekeyed(current, next) is [_, ..] rekeyed)
             yield return $"the keys of {Names(rekeyed)} change; whoever holds the new keys takes over the vote, so ask the owner";
+        if (current.Commitments.IsEmpty
+            && Changed(current.Observers, next.Nodes, (before, after) => before.ShareKey != after.ShareKey) is [_, ..] observers)
+            yield return $"the share key of the {Observers(observers)} changes; whoever holds the new key can vote after a promotion";
     }
 
     private static IEnumerable<string> OfVotes(EpochTerms current, EpochTerms next)
     {
         var before = Committee.Of(current.Protocol, current.Validators.Length);
         var after = Committee.Of(next.Protocol, next.Validators.Length);
-        if (Missing(current, next) is [_, ..] leaving)
+        if (Missing(current.Validators, next.Validators) is [_, ..] leaving)
             yield return $"the owner of {Names(leaving)} loses the vote, also on later epochs";
-        var joining = Missing(next, current);
+        var joining = Missing(next.Validators, current.Validators);
         if (joining.Count > 0)
             yield return $"whoever holds the keys of {Names(joining)} gains a vote, and can read the whole state";
         if (after.MaxFaulty < before.MaxFaulty)
@@ -91,16 +112,15 @@ internal static class EpochWarnings
     private static long KeptResultBytes(ProtocolLimits limits) => limits.MaxResultBytes ?? (64L * limits.MaxBlockBytes);
 
     // With a group key, every change of the members renews all shares, which the warning about that key covers.
-    private static List<Validator> Rekeyed(EpochTerms current, EpochTerms next) => Changed(current, next, (before, after) =>
-        before.IdentityKey != after.IdentityKey || (current.Commitments.IsEmpty && before.ShareKey != after.ShareKey));
+    private static List<Validator> Rekeyed(EpochTerms current, EpochTerms next) => Changed(
+        current.Validators,
+        next.Validators,
+        (before, after) => before.IdentityKey != after.IdentityKey || (current.Commitments.IsEmpty && before.ShareKey != after.ShareKey));
 
-    private static List<Validator> Changed(EpochTerms current, EpochTerms next, Func<Validator, Validator, bool> differs) =>
-    [
-        .. next.Validators.Where(after => current.Validators.Any(before => before.Replica == after.Replica && differs(before, after))),
-    ];
+    private static List<Validator> Changed(
+        IEnumerable<Validator> current, IEnumerable<Validator> next, Func<Validator, Validator, bool> differs) =>
+        [.. next.Where(after => current.Any(before => before.Replica == after.Replica && differs(before, after)))];
 
-    private static List<Validator> Missing(EpochTerms from, EpochTerms other) =>
-        [.. from.Validators.ExceptBy(other.Validators.Select(validator => validator.Replica), validator => validator.Replica)];
-
-    private static string Names(IEnumerable<Validator> validators) => string.Join(", ", validators.Select(validator => validator.Replica));
+    private static List<Validator> Missing(IEnumerable<Validator> from, IEnumerable<Validator> other) =>
+        [.. from.ExceptBy(other.Select(node => node.Replica), node => node.Replica)];
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
@@ -17,6 +18,12 @@ internal sealed record MemberChanges
     /// <summary>Replicas that get new keys (<c>--rotate</c>).</summary>
     public string? Rotated { get; init; }
 
+    /// <summary>Observers that become validators (<c>--promote</c>).</summary>
+    public string? Promoted { get; init; }
+
+    /// <summary>Whether the <see cref="Added"/> and <see cref="Admitted"/> nodes are observers (<c>--as-observers</c>).</summary>
+    public bool AddsObservers { get; init; }
+
     /// <summary>Hosts of the new replicas, in order; null means this machine.</summary>
     public string? Hosts { get; init; }
 
@@ -30,11 +37,11 @@ internal sealed record MemberChanges
 
     public void RequireNamedOnce()
     {
-        var named = new[] { Replaced, Removed, Rotated }.SelectMany(list => HostNames.Split(list ?? ""));
+        var named = new[] { Replaced, Removed, Rotated, Promoted }.SelectMany(list => HostNames.Split(list ?? ""));
         if (named.GroupBy(number => number.TrimStart('0')).FirstOrDefault(same => same.Count() > 1) is { } twice)
         {
             throw new ConfigurationProblemException(
-                $"replica {twice.First()} is named twice; it may appear only once across --replace, --remove and --rotate");
+                $"replica {twice.First()} is named twice; it may appear only once across --replace, --remove, --rotate and --promote");
         }
     }
 
@@ -42,35 +49,53 @@ internal sealed record MemberChanges
     public DraftedMembers Make(EpochConfiguration current, bool renewsShares = false)
     {
         RequireNamedOnce();
-        var replaced = Members("--replace", Replaced, current);
-        var removed = Members("--remove", Removed, current);
-        var rotated = Members("--rotate", Rotated, current);
-        var joining = replaced.Count + Added;
-        var addresses = Addresses(current, joining);
+        if (AddsObservers && Added + Admitted.Count == 0)
+            throw new ConfigurationProblemException("--as-observers changes what --add or --add-member adds, but nothing is added");
+        var replaced = Named("--replace", Replaced, current.Validators, "replicas");
+        var removed = Named("--remove", Removed, current.Terms.Nodes, "replicas");
+        var rotated = Named("--rotate", Rotated, current.Validators, "replicas");
+        var promoted = Named("--promote", Promoted, current.Observers, "observers");
+        var generated = replaced.Count + Added;
+        var addresses = Addresses(current, generated);
+        var joining = Enumerable.Range(0, generated).Select(i => (Replica: NumberOf(i), Address: addresses(i))).ToList();
+        var admitted = Admitted.Select((node, i) => node with { Replica = NumberOf(generated + i) }).ToList();
+        var voting = AddsObservers ? replaced.Count : generated;
+
         List<(ReplicaId Replica, ReplicaAddress Address)> renewed =
-        [
-            .. rotated.Select(replica => (replica, current.Find(replica)!.Address)),
-            .. Enumerable.Range(0, joining).Select(i => (new ReplicaId(current.NextReplica + i), addresses(i))),
-        ];
+            [.. rotated.Select(validator => (validator.Replica, validator.Address)), .. joining.Take(voting)];
+        // Like the replicas that stay, promoted and admitted ones bring their own keys.
         List<Validator> staying =
-            [.. current.Validators.Where(validator => !replaced.Concat(removed).Concat(rotated).Contains(validator.Replica))];
-        // Like the replicas that stay, admitted ones bring their own keys.
-        staying.AddRange(Admitted.Select((validator, i) => validator with { Replica = new ReplicaId(current.NextReplica + joining + i) }));
+            [.. current.Validators.Except([.. replaced, .. removed, .. rotated]), .. promoted, .. AddsObservers ? [] : admitted];
+        var needsKeys = renewsShares || renewed.Count > 0 || !staying.SequenceEqual(current.Validators);
+        var suite = SignatureSuites.Get(current.Signatures);
+        var observerKeys = joining[voting..].ConvertAll(one =>
+            ReplicaKeys.CreateOutsideGroup(current.ChainId, suite, one.Replica, RandomNumberGenerator.GetBytes(ReplicaKeys.SecretSize)));
         return new DraftedMembers(
-            renewed.Count + removed.Count + Admitted.Count > 0 || renewsShares ? MemberKeys.Make(current, staying, renewed) : null,
-            [.. renewed.Select(one => one.Replica)],
-            rotated);
+            needsKeys ? MemberKeys.Make(current, staying, renewed) : null,
+            [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
+            [.. rotated.Select(validator => validator.Replica)])
+        {
+            ObserverKeys = observerKeys,
+            Observers =
+            [
+                .. current.Observers.Except([.. removed, .. promoted]),
+                .. observerKeys.Zip(joining[voting..], (keys, one) => keys.DescribeObserver(one.Address)),
+                .. AddsObservers ? admitted : [],
+            ],
+        };
+
+        ReplicaId NumberOf(int position) => new(current.NextReplica + position);
     }
 
-    private static List<ReplicaId> Members(string option, string? list, EpochConfiguration current)
-    {
-        var members = current.Committee.Members;
-        return [.. HostNames.Split(list ?? "").Select(text =>
-            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && members.Contains(new ReplicaId(number))
-                ? new ReplicaId(number)
-                : throw new ConfigurationProblemException(
-                    $"{option} has '{text}'; allowed: numbers of replicas: {string.Join(", ", members.Select(known => known.Index))}"))];
-    }
+    private static List<Validator> Named(string option, string? list, IEnumerable<Validator> allowed, string kind) =>
+    [
+        .. HostNames.Split(list ?? "").Select(text =>
+            (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                ? allowed.FirstOrDefault(node => node.Replica.Index == number)
+                : null)
+            ?? throw new ConfigurationProblemException($"{option} has '{text}'; allowed: numbers of {kind}: "
+                + string.Join(", ", allowed.Select(node => $"{node.Replica.Index}").DefaultIfEmpty("there are none")))),
+    ];
 
     private Func<int, ReplicaAddress> Addresses(EpochConfiguration current, int joining)
     {
@@ -89,23 +114,28 @@ internal sealed record MemberChanges
         }
 
         // Replicas on one host need distinct ports.
-        var hosts = current.Validators.Select(validator => validator.Address.Host).Concat(names).ToList();
-        return i => new ReplicaAddress(names[i], plan.Of(hosts.Take(current.Validators.Length + i).Count(host => host == names[i])));
+        var taken = current.Terms.Nodes.Select(node => node.Address.Host).ToList();
+        return i => new ReplicaAddress(names[i], plan.Of(taken.Concat(names.Take(i)).Count(host => host == names[i])));
     }
 }
 
 /// <summary>The members of a next epoch, before it is approved.</summary>
-/// <param name="Keys">Their keys; null if unchanged.</param>
-/// <param name="Renewed">New and rotated replicas.</param>
+/// <param name="Keys">The validators and their keys; null if unchanged.</param>
+/// <param name="Renewed">The new and rotated nodes whose keys the draft generates.</param>
 /// <param name="Rotated">Existing validators with new keys.</param>
 internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId> Renewed, IReadOnlyList<ReplicaId> Rotated)
 {
+    /// <summary>All observers of the next epoch.</summary>
+    public required IReadOnlyList<Validator> Observers { get; init; }
+
+    public required IReadOnlyList<ReplicaKeys> ObserverKeys { get; init; }
+
     /// <summary>
     /// Writes the epoch file and the new key files, and returns the lines to print. Writes nothing if a key file already exists.
     /// </summary>
     public IReadOnlyList<string> Save(string file, NextEpoch next)
     {
-        var keys = (Keys?.Keys ?? []).Select(keys => (Path: KeyFileOf(file, keys.Replica), Keys: keys)).ToList();
+        var keys = (Keys?.Keys ?? []).Concat(ObserverKeys).Select(keys => (Path: KeyFileOf(file, keys.Replica), Keys: keys)).ToList();
         var shares = (Keys?.Shares ?? []).Select(share => (Path: RenewedKeyFile.ShareFileOf(file, share.Replica), Share: share)).ToList();
         foreach (var path in keys.Select(made => made.Path).Concat(shares.Select(made => made.Path)))
             RequireNew(path);
@@ -120,7 +150,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
             EpochReview.Headline(file, next),
             .. keys.Select(made => $"{made.Path}: private, for {made.Keys.Replica} only"),
             .. shares.Select(made => $"{made.Path}: private, for {made.Share.Replica} only"),
-            .. Addresses(epoch.Validators),
+            .. Addresses(epoch.Terms.Nodes),
         ];
     }
 

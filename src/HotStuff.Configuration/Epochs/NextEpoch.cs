@@ -35,7 +35,9 @@ public sealed class NextEpoch
 
     /// <summary>Drafts the next epoch. Omitted settings stay unchanged.</summary>
     /// <param name="current">The current epoch.</param>
-    /// <param name="validators">The next validators. New ones are numbered from <see cref="EpochConfiguration.NextReplica"/>.</param>
+    /// <param name="validators">
+    /// The next validators. New ones are numbered from <see cref="EpochConfiguration.NextReplica"/>. An observer among them is promoted.
+    /// </param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
     /// <param name="leaders">One of <see cref="LeaderElections.Names"/>. Null selects the protocol's mandatory election, if any.</param>
     /// <param name="limits">The protocol limits. The block version cannot change, and the typed format cannot decrease.</param>
@@ -51,15 +53,31 @@ public sealed class NextEpoch
         ProtocolLimits? limits = null,
         int? stateMachineVersion = null,
         IEnumerable<string>? commitments = null,
+        Salvage? salvage = null) =>
+        DraftWithObservers(current, observers: null, validators, protocol, leaders, limits, stateMachineVersion, commitments, salvage);
+
+    /// <summary>Like <see cref="Draft"/>. If <paramref name="observers"/> is null, all stay that do not become validators.</summary>
+    internal static NextEpoch DraftWithObservers(
+        EpochConfiguration current,
+        IEnumerable<Validator>? observers,
+        IEnumerable<Validator>? validators = null,
+        string? protocol = null,
+        string? leaders = null,
+        ProtocolLimits? limits = null,
+        int? stateMachineVersion = null,
+        IEnumerable<string>? commitments = null,
         Salvage? salvage = null)
     {
         ArgumentNullException.ThrowIfNull(current);
         var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
+        observers ??= current.Observers.ExceptBy(members.Select(member => member.Replica), observer => observer.Replica);
+        ImmutableArray<Validator> observing = [.. observers.OrderBy(observer => observer.Replica)];
         var terms = current.Terms with
         {
             Epoch = current.Epoch.Next,
             Validators = members,
-            NextReplica = Math.Max(current.NextReplica, members.IsEmpty ? 0 : members[^1].Replica.Index + 1),
+            Observers = observing,
+            NextReplica = members.Concat(observing).Select(node => node.Replica.Index + 1).Append(current.NextReplica).Max(),
             Protocol = protocol ?? current.Protocol,
             Leaders = leaders ?? (ProtocolRules.ResilienceOf(protocol ?? current.Protocol) == Resilience.OneFifth
                 ? LeaderElections.DefaultOf(protocol ?? current.Protocol)

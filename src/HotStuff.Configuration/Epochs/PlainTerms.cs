@@ -63,8 +63,10 @@ internal static class PlainTerms
         if (terms.ChainId != default)
             json["chainId"] = terms.ChainId.Hash.ToString();
 
-        var validators = json["validators"]!.AsArray();
+        // An observer's terms have the same names as a validator's, so that a promotion shows only what it changes.
+        List<JsonNode?> nodes = [.. json["validators"]!.AsArray(), .. json["observers"]?.AsArray() ?? []];
         json.Remove("validators");
+        json.Remove("observers");
         List<Term> chain = [.. json.SelectMany(entry => Flatten(entry.Key, entry.Value))];
         chain.RemoveAll(term => term.Key == "clients");
         chain.Add(new Term("clients", "clients", ClientsOf(terms.Limits)));
@@ -73,7 +75,7 @@ internal static class PlainTerms
             .. Known.Where(known => known.Absent is not null && !chain.Exists(term => term.Key == known.Path))
                 .Select(known => new Term(known.Path, known.Name, known.Absent!)),
         ]);
-        return [.. InOrder(chain), .. MembersOf(terms), .. validators.SelectMany(validator => ReplicaTermsOf(validator!.AsObject()))];
+        return [.. InOrder(chain), .. MembersOf(terms), .. nodes.SelectMany(node => ReplicaTermsOf(node!.AsObject()))];
     }
 
     /// <summary>One line for each term, such as <c>r2 host: gamma.example</c>.</summary>
@@ -102,6 +104,8 @@ internal static class PlainTerms
     private static IEnumerable<Term> MembersOf(EpochTerms terms)
     {
         yield return new Term("validators", "replicas", string.Join(", ", terms.Validators.Select(validator => validator.Replica)));
+        if (!terms.Observers.IsEmpty)
+            yield return new Term("observers", "observers", string.Join(", ", terms.Observers.Select(observer => observer.Replica)));
         if (terms.Validators.Length is 0 or > Committee.MaxSize || !ProtocolRules.Names.Contains(terms.Protocol, StringComparer.Ordinal))
             yield break;
         var committee = Committee.Of(terms.Protocol, terms.Validators.Length);

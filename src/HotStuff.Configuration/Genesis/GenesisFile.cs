@@ -52,6 +52,9 @@ internal static class GenesisFile
         }
 
         json["validators"] = new JsonArray([.. terms.Validators.Select(Encode)]);
+        // Omitted if empty, so that other epochs keep their digests. Binaries that do not know the key reject the epoch.
+        if (!terms.Observers.IsEmpty)
+            json["observers"] = new JsonArray([.. terms.Observers.Select(Encode)]);
         if (!terms.Commitments.IsEmpty)
             json["commitments"] = Texts(terms.Commitments);
         if (terms.Salvage is { } salvage)
@@ -219,7 +222,7 @@ internal static class GenesisFile
         return json;
     }
 
-    private static Validator DecodeValidator(JsonFields fields, int maxReplica)
+    internal static Validator DecodeValidator(JsonFields fields, int maxReplica)
     {
         var index = fields.Integer("index", 0, maxReplica);
         var identityKey = fields.Text("identityKey");

@@ -33,9 +33,40 @@ internal static class GenesisRules
             CheckAddress(source, at, validator.Address, endpoints);
         }
 
+        CheckObservers(source, terms, keys, endpoints);
         var quorum = Committee.Of(terms.Protocol, validators.Length).Quorum;
         if (suite.CommitmentProblem(quorum, [.. validators.Select(validator => validator.ShareKey)], terms.Commitments) is { } wrong)
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
+    }
+
+    /// <summary>Requires valid observers, with none of the given keys and endpoints of the validators.</summary>
+    public static void CheckObservers(
+        string source, EpochTerms terms, Dictionary<string, string> keys, Dictionary<string, string> endpoints)
+    {
+        if (terms.Observers.Length is > ObserverNodes.Max and var count)
+            throw ConfigurationProblemException.Of(source, "observers", $"a list of {count}", $"up to {ObserverNodes.Max}");
+
+        var suite = SignatureSuites.Get(terms.Signatures);
+        var min = 0;
+        foreach (var (i, observer) in terms.Observers.Index())
+        {
+            var (index, at) = (observer.Replica.Index, $"observers[{i}]");
+            if (index < min || index >= terms.NextReplica || terms.Validators.Any(validator => validator.Replica == observer.Replica))
+            {
+                throw ConfigurationProblemException.Of(
+                    source, $"{at}.index", $"{index}", $"{min} to {terms.NextReplica - 1}, in ascending order, and no validator's number");
+            }
+
+            min = index + 1;
+            CheckIdentityKey(source, $"{at}.identityKey", observer.IdentityKey, keys);
+            if (suite.HasCommitments && observer.ShareKey.Length > 0)
+                throw Wrong(source, $"{at}.shareKey", observer.ShareKey, "an empty text, because observers get no share of the group key");
+            if (!suite.HasCommitments && !suite.IsShareKey(observer.ShareKey))
+                throw Wrong(source, $"{at}.shareKey", observer.ShareKey, $"a public key of {suite.Name}, {suite.ShareKeyForm}");
+            if (!suite.HasCommitments)
+                CheckDistinct(source, keys, $"{at}.shareKey", observer.ShareKey);
+            CheckAddress(source, at, observer.Address, endpoints);
+        }
     }
 
     /// <summary>Validates everything except the validators.</summary>

@@ -7,7 +7,7 @@ namespace HotStuff.Crypto;
 public static class ReplicaKeyFile
 {
     internal const string IfRenewed =
-        "a replica that joined or got new keys later, and has no data, "
+        "a replica or observer that joined or got new keys later, and has no data, "
         + "needs the file of 'hotstuff epoch status --out' as --epoch or hotstuff.next-epoch-file";
 
     /// <summary>File format version.</summary>
@@ -38,14 +38,14 @@ public static class ReplicaKeyFile
         return RequireKeys(fields, keys, genesis.Validators[index], $"validators[{index}]", $"the genesis file; {IfRenewed}");
     }
 
-    /// <summary>Loads the keys of an epoch's validator.</summary>
+    /// <summary>Loads the keys of an epoch's validator or observer.</summary>
     /// <exception cref="ConfigurationProblemException">As for the genesis overload.</exception>
     public static ReplicaSigner Load(string path, EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var (fields, keys) = ReadKeys(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica);
         var epoch = $"epoch {configuration.Epoch.Number}";
-        if (configuration.Find(keys.Replica) is { } validator)
+        if (configuration.FindNode(keys.Replica) is { } validator)
             return RequireKeys(fields, keys, validator, $"{keys.Replica}", epoch);
         var members = string.Join(", ", configuration.Committee.Members.Select(member => member.Index));
         throw fields.Problem("replica", $"{keys.Replica.Index}", $"{members}, the validators of {epoch}");

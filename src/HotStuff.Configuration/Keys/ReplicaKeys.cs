@@ -42,8 +42,7 @@ public sealed class ReplicaKeys
             throw new ConfigurationProblemException(
                 $"{suite.Name} keys cannot be generated for a single replica: "
                 + "hotstuff epoch draft generates them for all replicas at once");
-        var shares = suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes);
-        return new ReplicaKeys(configuration.ChainId, suite, replica, RandomNumberGenerator.GetBytes(SecretSize), shares.Secrets[0]);
+        return CreateOutsideGroup(configuration.ChainId, suite, replica, RandomNumberGenerator.GetBytes(SecretSize));
     }
 
     /// <summary>Returns the replica's public description.</summary>
@@ -63,6 +62,13 @@ public sealed class ReplicaKeys
 
     /// <summary>Names the owner, without secrets.</summary>
     public override string ToString() => $"keys of {Replica} on {Chain}";
+
+    /// <summary>Generates the share key alone. With a threshold scheme it is a placeholder, which a promotion replaces.</summary>
+    internal static ReplicaKeys CreateOutsideGroup(ChainId chain, ISignatureSuite suite, ReplicaId replica, byte[] identitySecret) =>
+        new(chain, suite, replica, identitySecret, suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes).Secrets[0]);
+
+    internal Validator DescribeObserver(ReplicaAddress address) =>
+        _suite.HasCommitments ? Describe(address) with { ShareKey = "" } : Describe(address);
 
     internal bool HasKeysOf(Validator validator)
     {

@@ -15,6 +15,9 @@ internal sealed record ReplicaPublicKeys(string Identity, string Share)
 
     public static ReplicaPublicKeys Of(Validator validator) => new(validator.IdentityKey, validator.ShareKey);
 
+    /// <summary>Whether these are a node's keys. With a threshold scheme, the epoch lists no share key for an observer.</summary>
+    public bool AreOf(Validator node) => Identity == node.IdentityKey && (Share == node.ShareKey || node.ShareKey.Length == 0);
+
     public bool Equals(ReplicaPublicKeys? other) => other is not null && Identity == other.Identity && Share == other.Share;
 
     public override int GetHashCode() => HashCode.Combine(Identity, Share);

@@ -31,7 +31,7 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
     public bool HasKeysOf(Validator validator)
     {
         ArgumentNullException.ThrowIfNull(validator);
-        return IdentityKey == validator.IdentityKey && ShareKey == validator.ShareKey;
+        return ReplicaPublicKeys.Of(this).AreOf(validator);
     }
 
     /// <inheritdoc/>

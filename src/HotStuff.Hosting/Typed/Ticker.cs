@@ -1,3 +1,4 @@
+using HotStuff.Cluster;
 using HotStuff.Typed;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -21,11 +22,14 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
         }
     }
 
+    // A node that does not vote may lag for long, and would keep submitting commands for timers that have fired.
+    private ReplicaNode? Validator => service.Replica?.Node is { } node && node.Configuration.Committee.Contains(node.Self) ? node : null;
+
     private bool IsDue(DateTimeOffset now) =>
-        service is { Replica.Node: { } node, Typed: { } machine } && machine.NeedsTick(now, node.Configuration.StateMachineVersion);
+        Validator is { } node && service.Typed is { } machine && machine.NeedsTick(now, node.Configuration.StateMachineVersion);
 
     private async Task<bool> HasAbandonedCommandsAsync() =>
-        service is { Replica: not null, Typed: not null } && await service.ReportAsync() is { Protocol.HasAbandonedCommands: true };
+        Validator is not null && service.Typed is not null && await service.ReportAsync() is { Protocol.HasAbandonedCommands: true };
 }
 
 /// <summary>Logs the exceptions of commands and queries. Any client can cause them, so logging is rate-limited.</summary>

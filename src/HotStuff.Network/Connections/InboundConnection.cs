@@ -38,6 +38,8 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 
     public ReplicaId? Peer => _isAuthenticated ? _peer : null;
 
+    private bool IsOfObserver => Peer is { } peer && gate.Setup.Observers().Contains(peer);
+
     public void Notify(IHandleEvent ev)
     {
         switch (ev)
@@ -68,6 +70,9 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         var hasHandshake = Volatile.Read(ref _originPath) is not null;
         if (gate.Time.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : _since) > (hasHandshake ? timeout : handshake))
             Refuse(TransportRefusal.Silent);
+        // A removed observer would otherwise believe that it still follows an idle chain.
+        else if (hasHandshake && IsOfObserver && !gate.IsPeer(Origin!))
+            Refuse(TransportRefusal.NotAPeer);
         else if (hasHandshake)
             connection.Write(AkkaFrameWriter.Heartbeat);
         Volatile.Write(ref _unauthenticated, 0);
@@ -80,6 +85,8 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         _peer = peer;
         _isAuthenticated = true;
         (connection as SocketConnection)?.Trust();
+        if (IsOfObserver)
+            gate.LimitConnectionsOf(peer);
     }
 
     public void Refuse(TransportRefusal reason)
@@ -142,6 +149,8 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
             return null;
         }
 
+        if (Peer is { } peer && !gate.Admits(peer, manifest, frame.Payload.Length))
+            return null;
         if (manifest == Manifests.Fragment)
             return Join(frame.Payload.Span);
         gate.Deliver(new InboundFrame(manifest, frame.Payload) { Source = this });

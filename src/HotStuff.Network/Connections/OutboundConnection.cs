@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using HotStuff.Consensus;
 
 namespace HotStuff.Network;
 
@@ -22,8 +23,11 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
         return true;
     }
 
-    /// <summary>Sends to the peer's entry actor. A closed connection silently loses the message.</summary>
-    public void Write(AkkaFrameWriter envelope, OutboundFrame frame, bool mayCut = false)
+    /// <summary>
+    /// Sends to the peer's entry actor. A closed connection silently loses the message. <paramref name="among"/> is given if the peer is
+    /// an observer, for which no frame is urgent.
+    /// </summary>
+    public void Write(AkkaFrameWriter envelope, OutboundFrame frame, bool mayCut = false, ObserverNodes? among = null)
     {
         if (!MaySend(frame.Manifest))
         {
@@ -31,9 +35,10 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             return;
         }
 
-        if (frame.Urgency != Urgency.Protocol && Below is SocketConnection own)
+        var urgency = among is not null && frame.Urgency == Urgency.Protocol ? Urgency.Lane : frame.Urgency;
+        if (urgency != Urgency.Protocol && Below is SocketConnection own)
         {
-            own.WriteLater(envelope, frame, frame.Urgency, mayCut);
+            own.WriteLater(envelope, frame, urgency, mayCut, among);
             return;
         }
 

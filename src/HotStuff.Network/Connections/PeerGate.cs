@@ -37,6 +37,8 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
     /// <summary>Frame limit of the current epoch.</summary>
     public Func<int> MaxFrameBytes { get; init; } = () => int.MaxValue;
 
+    public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
+
     public Action Changed { get; set; } = () => { };
 }
 
@@ -54,6 +56,8 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     public const int MaxUnauthenticated = 8;
 
     private readonly ConcurrentDictionary<InboundConnection, long> _inbound = new();
+    private readonly ObserverNodeGate _observers = new(RuntimeSetup.Of(system).Time);
+    private readonly MailboxDrops _drops = MailboxDrops.Of(system);
     private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
     private ICancelable? _ticking;
     private IActorRef? _entry;
@@ -117,6 +121,30 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         var unauthenticated = Inbound.Where(link => !link.IsAuthenticated && origin.Equals(link.Origin)).ToList();
         if (unauthenticated.Count > MaxUnauthenticated)
             unauthenticated[0].Refuse(TransportRefusal.Displaced);
+    }
+
+    /// <summary>Closes an observer's oldest connections, after it has authenticated another one.</summary>
+    public void LimitConnectionsOf(ReplicaId observer)
+    {
+        foreach (var old in Inbound.Where(link => link.Peer == observer).SkipLast(ObserverNodeGate.MaxConnections).ToList())
+            old.Refuse(TransportRefusal.Displaced);
+    }
+
+    /// <summary>
+    /// Whether a frame of an authenticated peer may be delivered. An honest observer sends certificates like any replica, so dropping those
+    /// is not counted.
+    /// </summary>
+    public bool Admits(ReplicaId peer, string manifest, int bytes)
+    {
+        var observers = Setup.Observers();
+        if (!observers.Contains(peer))
+            return true;
+        if (!ObserverNodeGate.Allows(manifest, bytes))
+            return false;
+        if (_observers.TryCount(peer, observers))
+            return true;
+        _drops.CountPeer(1);
+        return false;
     }
 
     public void Deliver(InboundFrame frame)

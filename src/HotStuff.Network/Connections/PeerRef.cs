@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using HotStuff.Consensus;
 
 namespace HotStuff.Network;
 
@@ -23,6 +24,9 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     /// <summary>Whether the peer has announced support for fragments since it last disconnected.</summary>
     public bool ReadsFragments { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The observers, if the peer is one of them; otherwise null.</summary>
+    public ObserverNodes? Among { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc/>
     public override ActorPath Path => remote.Path;
 
@@ -34,7 +38,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     {
         var frame = message as OutboundFrame;
         if (frame is not null && links.Find(_peer) is { } link)
-            link.Write(_envelope, frame, ReadsFragments);
+            link.Write(_envelope, frame, ReadsFragments, Among);
         else if (MayHand(frame?.Bytes.Length ?? 0))
             remote.Tell(message, sender);
         else
@@ -47,7 +51,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
         {
             if (_handed > 0 && time.GetElapsedTime(_windowStart) > window)
                 _handed = 0;
-            if (_handed > 0 && _handed + size + Overhead > maxBytes)
+            if (_handed > 0 && _handed + size + Overhead > maxBytes / (Among?.Parts ?? 1))
                 return false;
             if (_handed == 0)
                 _windowStart = time.GetTimestamp();

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using HotStuff.Consensus;
 using HotStuff.Transport;
 
 namespace HotStuff.Network;
@@ -35,7 +36,8 @@ internal sealed class CatchUpClock(TimeProvider time)
 /// </summary>
 /// <remarks>
 /// With equal shares of a saturated link, a lagging peer would never catch up. So while a peer is catching up, low-priority traffic to the
-/// other peers is throttled to 40% of the time.
+/// other peers is throttled to 40% of the time. An observer gets no such priority. With k observers, each has 1/k of the byte limit, and
+/// on a saturated link sends for 1/k of the time.
 /// </remarks>
 internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, CatchUpClock anyPeer, TimeProvider time)
     : SendQueue(maxBytes, pieceBytes)
@@ -57,6 +59,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private readonly Queue<Waiting>[] _queues = [new(), new(), new()];
     private readonly long[] _bytes = new long[3];
     private readonly CatchUpClock _thisPeer = new(time);
+    private ObserverNodes? _among;
     private Waiting? _current;
     private bool _isThrottled;
     private int _sent;
@@ -65,14 +68,15 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
 
     /// <summary>
     /// Queues a frame behind all more urgent frames, including ones queued later. The connection's byte limit applies to each urgency
-    /// separately.
+    /// separately. <paramref name="among"/> is given if the peer is an observer.
     /// </summary>
-    public void SendLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut)
+    public void SendLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
     {
         lock (Gate)
         {
+            _among = among;
             ref var bytes = ref _bytes[(int)urgency];
-            if (bytes > 0 && bytes + frame.Shared.Length > _maxBytes)
+            if (bytes > 0 && bytes + frame.Shared.Length > _maxBytes / (among?.Parts ?? 1))
             {
                 counters.CountUnsent();
                 return;
@@ -103,10 +107,11 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         _last = null;
         if (took > Slow || (isFull && took < Quick))
             _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, MinFragment, MaxFragment);
-        if (took >= Quick && anyPeer.IsRecent && !_thisPeer.IsRecent)
+        var pauseFactor = ((_among?.Parts ?? 1) * (anyPeer.IsRecent && !_thisPeer.IsRecent ? 2.5 : 1)) - 1;
+        if (took >= Quick && pauseFactor > 0)
         {
             _isThrottled = true;
-            _ = ThrottleAsync((took < MaxWrite ? took : MaxWrite) * 1.5);
+            _ = ThrottleAsync((took < MaxWrite ? took : MaxWrite) * pauseFactor);
         }
     }
 
@@ -148,7 +153,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         var outgoing = new Outgoing(head[..(length + prefix)], body, (byte[])[.. suffix, .. AkkaFrameWriter.TailOf(manifest)]);
         if (TrySend(outgoing) == Sent.Taken)
             counters.CountSent(outgoing.Size);
-        if (urgency == Urgency.CatchUp && !isWhole)
+        if (urgency == Urgency.CatchUp && !isWhole && _among is null)
         {
             _thisPeer.Note();
             anyPeer.Note();

@@ -69,12 +69,12 @@ internal sealed class SocketConnection : ConnectionHandle
     public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) => Send(new Outgoing(head, body, tail));
 
     /// <summary>Sends a low-priority frame, which urgent frames overtake; in fragments if <paramref name="mayCut"/>.</summary>
-    public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut)
+    public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
     {
         if (!_keepsLittleUnsent && Socket is not null)
             TcpPort.KeepLittleUnsent(Socket);
         _keepsLittleUnsent = true;
-        _sender.SendLater(envelope, frame, urgency, mayCut);
+        _sender.SendLater(envelope, frame, urgency, mayCut, among);
     }
 
     public void Trust() => _isTrusted = true;

@@ -45,7 +45,7 @@ public enum TransportRefusal
     /// <summary>An invalid signature.</summary>
     Forged,
 
-    /// <summary>A newer connection evicted a replica's oldest unauthenticated one.</summary>
+    /// <summary>A newer connection evicted a replica's oldest unauthenticated one, or an observer's oldest one.</summary>
     Displaced,
 
     /// <summary>An unauthenticated connection exceeded its rate limit. Only the message is dropped.</summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HotStuff.Consensus;
 
 namespace HotStuff.Network;
 
@@ -7,6 +8,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 {
     private int _answers = PeersActor.AnswersPerInterval;
     private int _checks = PeersActor.AnswersPerInterval;
+    private ObserverNodes? _among;
     private bool _challenged;
     private int _missed;
 
@@ -27,6 +29,8 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
     /// </summary>
     public bool IsDisconnected { get; private set; }
+
+    public bool IsObserver => _among is not null;
 
     public UInt128 Expected { get; private set; }
 
@@ -54,7 +58,13 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 
     public bool MayChallenge() => !_challenged && (_challenged = true);
 
-    public void Renew() => (_answers, _checks, _challenged) = (PeersActor.AnswersPerInterval, PeersActor.AnswersPerInterval, false);
+    public void Renew()
+    {
+        // Each answer needs a signature, which competes with votes at a signer process. So observers divide one peer's answers.
+        _answers = Math.Max(1, PeersActor.AnswersPerInterval / (_among?.Parts ?? 1));
+        _checks = PeersActor.AnswersPerInterval;
+        _challenged = false;
+    }
 
     public void Prove(LinkProof proof)
     {
@@ -76,8 +86,19 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// <summary>Counts an interval without a proof. True if this marks the peer as disconnected.</summary>
     public bool Miss() => !IsAuthenticated && !IsDisconnected && ++_missed > 1 && (IsDisconnected = true);
 
-    public PeerLink Describe() =>
-        new(Address, Target, IsAuthenticated, Expected, OwnToken) { IsDisconnected = IsDisconnected, Features = Features };
+    /// <summary>Applies the peer's role. A promoted observer keeps its link, so that its first votes need no new handshake.</summary>
+    public void Classify(ObserverNodes observers)
+    {
+        _among = observers.Contains(Address.Replica) ? observers : null;
+        (Target as PeerRef)?.Among = _among;
+    }
+
+    public PeerLink Describe() => new(Address, Target, IsAuthenticated, Expected, OwnToken)
+    {
+        IsDisconnected = IsDisconnected,
+        Features = Features,
+        IsObserver = IsObserver,
+    };
 
     /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
     public void Doubt(UInt128 rival, IFrameSource? source)

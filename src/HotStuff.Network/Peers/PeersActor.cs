@@ -139,7 +139,9 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     /// </summary>
     private void RemindNext()
     {
-        if (_links.Count > 0 && _links.Values.ElementAt(_reminders++ % _links.Count) is { IsAuthenticated: true } link)
+        // Observers ask for the certificates themselves, so they do not delay the reminders of validators.
+        var links = _links.Values.Where(link => !link.IsObserver).ToList();
+        if (links.Count > 0 && links[_reminders++ % links.Count] is { IsAuthenticated: true } link)
             Publish(link.Address.Replica);
     }
 
@@ -232,7 +234,13 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             subscriber.Tell(changed);
     }
 
-    private PeersSnapshot Snapshot() => new(_links.Values.Select(link => link.Describe()));
+    private PeersSnapshot Snapshot()
+    {
+        var observers = _setup.Observers();
+        foreach (var link in _links.Values)
+            link.Classify(observers);
+        return new(_links.Values.Select(link => link.Describe()));
+    }
 
     /// <summary>The actor's dependencies.</summary>
     /// <param name="Committee">The validators.</param>
@@ -258,6 +266,8 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         internal Func<ReplicaId, bool> HasOldKey { get; init; } = _ => false;
 
         internal LinkFeatures Features { get; init; }
+
+        internal Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
     }
 
     /// <summary>Subscribes to <see cref="PeersChanged"/>, starting with the current state.</summary>

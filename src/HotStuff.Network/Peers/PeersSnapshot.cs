@@ -25,6 +25,8 @@ public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven
     internal bool IsDisconnected { get; init; }
 
     internal LinkFeatures Features { get; init; }
+
+    internal bool IsObserver { get; init; }
 }
 
 /// <summary>Immutable, thread-safe snapshot of all links.</summary>
@@ -34,23 +36,34 @@ public sealed class PeersSnapshot
     private readonly ImmutableDictionary<ReplicaId, PeerLink> _links;
 
     /// <summary>Creates a snapshot.</summary>
-    public PeersSnapshot(IEnumerable<PeerLink> links) => _links = links.ToImmutableDictionary(link => link.Address.Replica);
+    public PeersSnapshot(IEnumerable<PeerLink> links)
+    {
+        _links = links.ToImmutableDictionary(link => link.Address.Replica);
+        var ordered = _links.Values.OrderBy(link => link.Address.Replica).ToList();
+        Links = ordered.Where(link => !link.IsObserver).ToImmutableArray();
+        Observers = [.. ordered.Where(link => link.IsObserver)];
+    }
 
     /// <summary>The state before the first <see cref="PeersChanged"/>.</summary>
     public static PeersSnapshot Empty { get; } = new([]);
 
-    /// <summary>The links, by replica.</summary>
-    public IEnumerable<PeerLink> Links => _links.Values.OrderBy(link => link.Address.Replica);
+    /// <summary>The links, by replica. Those of observer nodes are left out, so that no rule that counts peers counts them.</summary>
+    public IEnumerable<PeerLink> Links { get; }
 
-    /// <summary>Finds a link; null for non-peers.</summary>
+    internal ImmutableArray<PeerLink> Observers { get; }
+
+    /// <summary>The observers to which the chain is sent. Nothing is buffered for the others.</summary>
+    internal IEnumerable<PeerLink> ConnectedObservers => Observers.Where(link => link is { Proven: true, IsDisconnected: false });
+
+    /// <summary>Finds a link, also that of an observer; null for non-peers.</summary>
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
     /// <summary>The connected peers, and whether each supports lanes or needs full blocks.</summary>
-    internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => _links.Values
+    internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => Links
         .Where(link => link is { Proven: true, IsDisconnected: false })
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
 
-    internal IEnumerable<ReplicaId> Lost => _links.Values.Where(link => link.IsDisconnected).Select(link => link.Address.Replica).Order();
+    internal IEnumerable<ReplicaId> Lost => Links.Where(link => link.IsDisconnected).Select(link => link.Address.Replica);
 
     /// <summary>
     /// Whether the sender is authenticated and its token, if required, matches. Signatures are verified elsewhere. <see cref="Hello"/> and

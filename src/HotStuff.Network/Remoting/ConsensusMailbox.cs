@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
+using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
@@ -22,7 +23,10 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
 
     /// <inheritdoc/>
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-        new Queue(_maxPeer, _maxPeerBytes, _maxClient, MailboxDrops.Of(system));
+        new Queue(_maxPeer, _maxPeerBytes, _maxClient, MailboxDrops.Of(system))
+        {
+            Observers = PeerGateSetup.Of(system)?.Observers ?? (() => ObserverNodes.None),
+        };
 
     /// <summary>Multi-producer, single-consumer queue, bounded by message counts and <see cref="IPeerTraffic.Size"/>.</summary>
     public sealed class Queue(int maxPeer, long maxPeerBytes, int maxClient, MailboxDrops drops) : IMessageQueue
@@ -46,6 +50,8 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
 
         /// <inheritdoc/>
         public int Count => _count;
+
+        internal Func<ObserverNodes> Observers { get => _peers.Observers; init => _peers.Observers = value; }
 
         /// <inheritdoc/>
         public void Enqueue(IActorRef receiver, Envelope envelope)

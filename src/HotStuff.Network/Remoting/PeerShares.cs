@@ -6,7 +6,8 @@ namespace HotStuff.Network;
 
 /// <summary>
 /// The peer messages of one mailbox: a FIFO queue per peer, with max-min fair shares of the capacity and of the actor's time. All
-/// unauthenticated connections together count as one peer, and are served round-robin within that share. Not thread-safe.
+/// unauthenticated connections together count as one peer, and are served round-robin within that share. All observer nodes together
+/// count as one peer too, with one FIFO queue, which none can flood (<see cref="ObserverNodeGate"/>). Not thread-safe.
 /// </summary>
 /// <remarks>
 /// When full, it drops from the longest queue, so a peer may use capacity that others leave free. Messages leave in order of arrival,
@@ -27,6 +28,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
     private readonly Dictionary<ReplicaId, Share> _peers = [];
     private readonly Share _unauthenticated = new();
+    private readonly Share _observers = new();
     private readonly List<Share> _waiting = [];
     private long _bytes;
 
@@ -35,6 +37,8 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     private TimeSpan _maxUsed;
 
     public int Count { get; private set; }
+
+    public Func<ObserverNodes> Observers { get; set; } = () => ObserverNodes.None;
 
     /// <summary>Queues a message. Returns the number of messages dropped: this one, or those of longer queues.</summary>
     public int Add(TrafficOwner owner, Entry entry)
@@ -110,7 +114,9 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     }
 
     private Share ShareOf(ReplicaId? peer) =>
-        peer is { } id ? CollectionsMarshal.GetValueRefOrAddDefault(_peers, id, out _) ??= new Share() : _unauthenticated;
+        peer is not { } id ? _unauthenticated
+        : Observers().Contains(id) ? _observers
+        : CollectionsMarshal.GetValueRefOrAddDefault(_peers, id, out _) ??= new Share();
 
     /// <summary>Drops the oldest message of the longest queue; false if the new message would make its own queue the longest.</summary>
     private bool TryEvict(Share own, IFrameSource? connection, int size)

@@ -92,7 +92,8 @@ public sealed class ClusterPalette : ICommandPalette
 
     private static CommandResult Join(OperatorContext context) => context.Member.JoinOps()
         ? CommandResult.Line("joining the management cluster; check the progress with 'cluster show'")
-        : throw new CommandProblemException("this node is in the management cluster already, or hotstuff.ops.enabled is off");
+        : throw new CommandProblemException(
+            "this node is in the management cluster already, is an observer, or hotstuff.ops.enabled is off");
 
     private static LineStream Tail(OperatorContext context) => new(ChangesAsync(Membership(context)));
 

@@ -70,7 +70,8 @@ internal sealed class EpochPalette : ICommandPalette
     private static async Task<CommandResult> StatusAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
     {
         var status = (await node.ReportAsync(withDigest: false, cancellation)).Status;
-        var links = (await node.PeersAsync(cancellation)).Links.Where(link => link.Proven).Select(link => link.Address.Replica).ToList();
+        var peers = await node.PeersAsync(cancellation);
+        var links = peers.Links.Concat(peers.Observers).Where(link => link.Proven).Select(link => link.Address.Replica).ToList();
         var epoch = node.Configuration;
         var neighbours = node.Neighbours;
         var joining = neighbours.Next?.Committee.Members.Except(epoch.Committee.Members).ToList() ?? [];
@@ -82,6 +83,7 @@ internal sealed class EpochPalette : ICommandPalette
             {
                 Epoch = epoch.Epoch.Number,
                 Validators = Names(epoch.Committee.Members),
+                Observers = Names(epoch.Observers.Select(observer => observer.Replica)),
                 Replica = $"{node.Self}",
                 Height = status.Executed.Number,
                 Connected = Names(links),
@@ -150,7 +152,7 @@ internal sealed class EpochPalette : ICommandPalette
             return CommandResult.Line($"epoch {number} has begun already{(stands is null ? "" : $", but {stands}")}");
         }
 
-        var joining = next.Configuration.Committee.Members.Except(current.Committee.Members).ToList();
+        var joining = next.Configuration.Committee.Members.Where(member => current.FindNode(member) is null).ToList();
         var missing = next.Problem(current);
         if (missing is null)
             await RequireFollowersAsync(node, next, file, cancellation);
@@ -195,7 +197,10 @@ internal static class EpochDraft
     private static readonly CommandOption Replaced = new(
         "-r", "--replace", "I,J", "The replicas to replace, by number; each replacement gets a new number and new keys");
     private static readonly CommandOption Added = new("-a", "--add", "N", "The number of replicas to add");
-    private static readonly CommandOption Removed = new("-d", "--remove", "I,J", "The replicas to remove, by number");
+    private static readonly CommandOption Removed = new("-d", "--remove", "I,J", "The replicas or observers to remove, by number");
+    private static readonly CommandOption AsObservers = new(
+        "-s", "--as-observers", null, "With --add: the new nodes are observers, which read the whole chain and never vote");
+    private static readonly CommandOption Promoted = new("-u", "--promote", "I,J", "The observers that become validators, by number");
     private static readonly CommandOption Rotated = new("-k", "--rotate", "I,J", "The replicas that get new keys, by number");
     private static readonly CommandOption Hosts = new(
         "-n", "--hosts", "HOST,HOST", "The new replicas' hosts, in order (default 127.0.0.1)");
@@ -213,10 +218,10 @@ internal static class EpochDraft
     private static readonly CommandOption Out = new(
         "-o", "--out", "FILE", "The output file, by default epoch-N.json for epoch N; new keys are written next to it");
 
-    private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Protocol, Leaders, Version];
+    private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Promoted, Protocol, Leaders, Version];
 
     public static CommandOption[] Options { get; } =
-        [Replaced, Added, Removed, Rotated, Hosts, BasePort, Protocol, Leaders, Version, Out];
+        [Replaced, Added, Removed, Rotated, AsObservers, Promoted, Hosts, BasePort, Protocol, Leaders, Version, Out];
 
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>
     /// <exception cref="ConfigurationProblemException">A change is not possible, or a file cannot be written.</exception>
@@ -237,13 +242,16 @@ internal static class EpochDraft
             Added = arguments.Number(Added, 0, 1, Committee.MaxSize),
             Removed = arguments.Text(Removed),
             Rotated = arguments.Text(Rotated),
+            Promoted = arguments.Text(Promoted),
+            AddsObservers = arguments.Has(AsObservers),
             Hosts = arguments.Text(Hosts),
             BasePort = arguments.Has(BasePort) ? arguments.Number(BasePort, 0, 1024, PortPlan.MaxBasePort) : null,
         };
         int? version = arguments.Has(Version) ? arguments.Number(Version, 0, 1, int.MaxValue) : null;
         var drafted = changes.Make(current);
-        var next = NextEpoch.Draft(
+        var next = NextEpoch.DraftWithObservers(
             current,
+            drafted.Observers,
             drafted.Keys?.Validators,
             arguments.Text(Protocol),
             arguments.Text(Leaders),

@@ -3,6 +3,7 @@ namespace HotStuff.Sync;
 /// <summary>
 /// Limits the rate of each peer's requests, because small requests cause large responses. Excess requests wait in a bounded queue: a fast
 /// honest peer would treat dropped requests as failures. The host calls <see cref="BeginInterval"/> when <see cref="TakeTimer"/> says so.
+/// Observer nodes divide the rate of one peer among themselves.
 /// </summary>
 internal sealed class RequestQueues<T>(Action<T> serve)
 {
@@ -16,6 +17,8 @@ internal sealed class RequestQueues<T>(Action<T> serve)
     private bool _hasServed;
     private bool _timerRuns;
 
+    public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
+
     /// <summary>Serves a request now or later. False if the peer's queue is full.</summary>
     public bool TryAdd(ReplicaId from, T request)
     {
@@ -24,7 +27,7 @@ internal sealed class RequestQueues<T>(Action<T> serve)
         if (peer.Waiting.Count >= MaxWaiting)
             return false;
         peer.Waiting.Enqueue(request);
-        Serve(peer);
+        Serve(from, peer);
         return true;
     }
 
@@ -32,10 +35,10 @@ internal sealed class RequestQueues<T>(Action<T> serve)
     {
         _hasServed = false;
         _timerRuns = false;
-        foreach (var peer in _peers.Values)
+        foreach (var (replica, peer) in _peers)
         {
             peer.Served = 0;
-            Serve(peer);
+            Serve(replica, peer);
         }
     }
 
@@ -47,9 +50,10 @@ internal sealed class RequestQueues<T>(Action<T> serve)
         return starts;
     }
 
-    private void Serve(Peer peer)
+    private void Serve(ReplicaId replica, Peer peer)
     {
-        while (peer.Served < ServedPerInterval && peer.Waiting.TryDequeue(out var request))
+        var limit = Observers() is var observers && observers.Contains(replica) ? ServedPerInterval / observers.Parts : ServedPerInterval;
+        while (peer.Served < limit && peer.Waiting.TryDequeue(out var request))
         {
             peer.Served++;
             _hasServed = true;

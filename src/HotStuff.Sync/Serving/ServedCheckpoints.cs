@@ -6,7 +6,8 @@ namespace HotStuff.Sync;
 /// </summary>
 /// <remarks>
 /// Each peer pins one checkpoint, so that a faulty peer cannot displace an honest peer's. A faulty peer could keep asking indefinitely, so
-/// a checkpoint is kept only until the later blocks may take about as much disk space as the state.
+/// a checkpoint is kept only until the later blocks may take about as much disk space as the state. All observer nodes together pin
+/// one checkpoint, and take turns at choosing it.
 /// </remarks>
 internal sealed class ServedCheckpoints(TimeProvider time)
 {
@@ -24,6 +25,12 @@ internal sealed class ServedCheckpoints(TimeProvider time)
 
     // Counted per checkpoint and not per peer, so that requesting another checkpoint in between does not reset the count.
     private readonly Dictionary<Height, long> _checkpointsLeft = [];
+
+    // The observers that have had a turn, with the latest last, and the checkpoint of the current turn.
+    private readonly List<ReplicaId> _turns = [];
+    private Height? _pinnedInTurn;
+
+    public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
 
     /// <summary>Notes a request for a checkpoint. The size of its state is computed only on the first request.</summary>
     public void Note(ReplicaId peer, Height checkpoint, ProtocolLimits limits, Func<long> stateBytes)
@@ -51,7 +58,12 @@ internal sealed class ServedCheckpoints(TimeProvider time)
     {
         lock (_gate)
         {
-            var held = _holds.Values.Where(hold => time.GetElapsedTime(hold.Asked) <= Silence).Select(hold => hold.Checkpoint).ToHashSet();
+            var observers = Observers();
+            var holds = _holds.Where(hold => time.GetElapsedTime(hold.Value.Asked) <= Silence)
+                .ToLookup(hold => observers.Contains(hold.Key), hold => (Peer: hold.Key, hold.Value.Checkpoint));
+            var held = holds[false].Select(hold => hold.Checkpoint).ToHashSet();
+            if (PinOneOf(holds[true]) is { } pinned)
+                held.Add(pinned);
             foreach (var (checkpoint, left) in _checkpointsLeft.ToList())
             {
                 if (left > 0 && held.Contains(checkpoint))
@@ -62,5 +74,19 @@ internal sealed class ServedCheckpoints(TimeProvider time)
 
             return [.. _checkpointsLeft.Keys];
         }
+    }
+
+    /// <summary>A turn lasts for one checkpoint. The next turn goes to the observer whose last turn is longest ago.</summary>
+    private Height? PinOneOf(IEnumerable<(ReplicaId Peer, Height Checkpoint)> ofObservers)
+    {
+        var wanted = ofObservers.Where(hold => _checkpointsLeft.GetValueOrDefault(hold.Checkpoint) > 0).ToList();
+        if (wanted.Count == 0)
+            return _pinnedInTurn = null;
+        if (wanted.Exists(hold => hold.Checkpoint == _pinnedInTurn))
+            return _pinnedInTurn;
+        var (observer, checkpoint) = wanted.MinBy(hold => (_turns.IndexOf(hold.Peer), hold.Peer));
+        _turns.Remove(observer);
+        _turns.Add(observer);
+        return _pinnedInTurn = checkpoint;
     }
 }

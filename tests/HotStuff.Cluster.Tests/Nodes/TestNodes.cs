@@ -66,8 +66,8 @@ internal sealed class TestNodes : IAsyncDisposable
     {
         var made = MemberKeys.Make(
             current,
-            [.. members.Select(member => current.Find(new ReplicaId(member))).OfType<Validator>()],
-            [.. members.Select(member => (Id: new ReplicaId(member), _ports.Local(member))).Where(one => current.Find(one.Id) is null)]);
+            [.. members.Select(member => current.FindNode(new ReplicaId(member))).OfType<Validator>()],
+            [.. members.Select(member => (Id: new ReplicaId(member), _ports.Local(member))).Where(one => current.FindNode(one.Id) is null)]);
         _keys.AddRange(made.Keys);
         var next = NextEpoch.Draft(current, made.Validators, commitments: made.Commitments);
         next = _keys.Aggregate(next, (approved, keys) => approved.Approve(keys.CreateSigner()));
@@ -78,6 +78,14 @@ internal sealed class TestNodes : IAsyncDisposable
         }
 
         return next;
+    }
+
+    /// <summary>A next epoch with one more observer, approved by all.</summary>
+    public NextEpoch DraftObserver(EpochConfiguration current)
+    {
+        var drafted = new MemberChanges { Added = 1, AddsObservers = true }.Make(current);
+        _keys.AddRange(drafted.ObserverKeys);
+        return Approve(NextEpoch.DraftWithObservers(current, drafted.Observers));
     }
 
     /// <summary>A next epoch in which a replica has new keys, which wait beside its key file; approved by the others.</summary>

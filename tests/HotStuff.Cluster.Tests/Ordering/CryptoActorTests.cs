@@ -67,6 +67,15 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
+    public void An_observers_vote_is_dropped_even_if_its_connection_was_not_authenticated_yet()
+    {
+        _actor.Tell(Changed(Proven(1, TestActor) with { IsObserver = true }));
+        Tell(Encoded(Validators.Vote(1, _block)));
+        Nothing();
+        Assert.Empty(_counters.Refusals);
+    }
+
+    [Fact]
     public void A_bad_signature_is_counted_and_goes_no_further()
     {
         var vote = Validators.Vote(1, _block);

@@ -202,7 +202,7 @@ public sealed class FoundingTests : IDisposable
         await _owners.FoundAsync();
         var genesis = Genesis.Load(_owners.Genesis);
         var current = EpochConfiguration.Of(genesis);
-        var withoutAlpha = new MemberDraft([], [Member.Load(_owners.MemberFileOf("alpha"))]).AddTo(current.Limits);
+        var withoutAlpha = new MemberDraft([], [Member.Load(_owners.MemberFileOf("alpha"))]).AddTo(current.Limits, current);
         var next = NextEpoch.Draft(current, [.. current.Validators.Where(validator => validator.Replica.Index != 2)], limits: withoutAlpha);
 
         var review = EpochReview.Changes(current.Terms, next.Configuration.Terms, genesis.Founders);
@@ -217,8 +217,9 @@ public sealed class FoundingTests : IDisposable
         await _owners.FoundAsync();
         await _owners.CreateAsync("decoy", null, "--authority");
         var leaving = new MemberDraft([], [Member.Load(_owners.MemberFileOf("decoy"))]);
+        var current = EpochConfiguration.Of(Genesis.Load(_owners.Genesis));
 
-        var problem = Assert.Throws<ProblemException>(() => leaving.AddTo(Genesis.Load(_owners.Genesis).Limits));
+        var problem = Assert.Throws<ProblemException>(() => leaving.AddTo(current.Limits, current));
 
         Assert.Contains("the chain lacks the authority", problem.Message, StringComparison.Ordinal);
     }
@@ -234,7 +235,7 @@ public sealed class FoundingTests : IDisposable
         var file = _owners.FileOf("omega", "epoch-1.json");
 
         var drafted = owners.AddTo(new MemberChanges(), current).Make(current);
-        NextEpoch.Draft(current, drafted.Keys!.Validators, limits: owners.AddTo(current.Limits)).Save(file);
+        NextEpoch.Draft(current, drafted.Keys!.Validators, limits: owners.AddTo(current.Limits, current)).Save(file);
         (await _owners.CheckAsync("omega", file)).Succeeded();
 
         var next = NextEpoch.Load(file).Configuration;

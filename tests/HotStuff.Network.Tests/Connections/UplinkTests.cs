@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using HotStuff.Cluster;
+using HotStuff.Consensus;
 
 namespace HotStuff.Network.Tests;
 
@@ -75,6 +76,31 @@ public sealed class UplinkTests : IDisposable
         var before = other.Length;
         Run(500);
         Assert.InRange(other.Length - before, 480_000, 520_000);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    public void Observers_that_catch_up_take_no_more_of_a_full_link_than_one_validator(int count)
+    {
+        var observers = new ObserverNodes([], count);
+        Connect(_arrived).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane, mayCut: true);
+        for (var i = 0; i < count; i++)
+            Connect(Stream.Null).SendLater(Envelope, Frame(2 * Megabyte), Urgency.CatchUp, mayCut: true, observers);
+
+        Run(2_000);
+
+        Assert.InRange(_arrived.Length, 0.9 * Megabyte, 1.5 * Megabyte);
+    }
+
+    [Fact]
+    public void Observers_divide_the_queue_size_of_one_peer()
+    {
+        var queue = Connect(_arrived);
+        for (var i = 0; i < 10; i++)
+            queue.SendLater(Envelope, Frame(Megabyte / 5), Urgency.Lane, mayCut: true, new ObserverNodes([], 4));
+
+        Assert.Equal(8, _counters.Unsent);
     }
 
     [Fact]

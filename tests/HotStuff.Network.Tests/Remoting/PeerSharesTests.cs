@@ -16,7 +16,20 @@ public sealed class PeerSharesTests : TestKit
     private readonly RecordedSource _honest = From(1);
     private readonly RecordedSource _flooder = From(3);
 
-    public PeerSharesTests() => _queue = new ConsensusMailbox.Queue(MaxMessages, MaxBytes, maxClient: 2, MailboxDrops.Of(Sys));
+    public PeerSharesTests() => _queue = new ConsensusMailbox.Queue(MaxMessages, MaxBytes, maxClient: 2, MailboxDrops.Of(Sys))
+    {
+        Observers = () => new ObserverNodes([.. Enumerable.Range(100, 8).Select(index => new ReplicaId(index))], 8),
+    };
+
+    [Fact]
+    public void All_observers_together_get_the_capacity_of_one_peer()
+    {
+        foreach (var observer in Enumerable.Range(100, 8))
+            Send(From(observer), "observer", times: MaxMessages);
+        Send(_honest, "validator", times: MaxMessages);
+
+        Assert.Equal(MaxMessages / 2, Take().Count(label => label == "validator"));
+    }
 
     [Theory]
     [InlineData(0, true)]

@@ -14,6 +14,9 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     private readonly Option<string?> _genesis = CommonOptions.Genesis(genesisHelp);
     private readonly Option<string?> _epoch = EpochOption();
 
+    /// <summary>Whether the observers are asked too, which only commands that display them need.</summary>
+    public bool AsksObservers { get; init; }
+
     public static string InTime => $"within {AnswerBound.TotalSeconds:0} s";
 
     public static ProblemException NoAnswer() => new($"no replica answers {InTime}");
@@ -50,6 +53,7 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     {
         Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),
         EpochFile = arguments.GetValue(_epoch),
+        AsksObservers = AsksObservers,
     };
 
     /// <summary>Queries the current replicas, and any new ones in the epoch file <paramref name="next"/>.</summary>

@@ -12,7 +12,15 @@ internal sealed class EpochDraftCommand : HostCommand
         "--replace", "The replicas to replace, by number; each replacement gets a new number and new keys", "I,J");
 
     private readonly Option<int?> _add = NewOption.OptionalInteger("--add", "The number of replicas to add", 1, Committee.MaxSize);
-    private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "The replicas to remove, by number", "I,J");
+    private readonly Option<string?> _remove = NewOption.OptionalText(
+        "--remove", "The replicas or observers to remove, by number", "I,J");
+
+    private readonly Option<bool> _asObservers = NewOption.Flag(
+        "--as-observers", "With --add or --add-member: the new nodes are observers, which read the whole chain and never vote");
+
+    private readonly Option<string?> _promote = NewOption.OptionalText(
+        "--promote", "The observers that become validators, by number", "I,J");
+
     private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "The replicas that get new keys, by number", "I,J");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts",
@@ -52,7 +60,8 @@ internal sealed class EpochDraftCommand : HostCommand
         : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
         _current.AddTo(this);
-        Option[] changes = [_replace, _add, _remove, _rotate, _hosts, _basePort, _protocol, _leaders, _version, _distributed, _refresh];
+        Option[] members = [_replace, _add, _remove, _rotate, _asObservers, _promote, _hosts, _basePort];
+        Option[] changes = [.. members, _protocol, _leaders, _version, _distributed, _refresh];
         foreach (var option in (Option[])[.. changes, .. _owners.All, .. _limits.All, _out])
             Add(option);
     }
@@ -62,6 +71,8 @@ internal sealed class EpochDraftCommand : HostCommand
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example",
         "hotstuff epoch draft --genesis genesis.json --add 3 --hosts e.example,f.example,g.example",
         "hotstuff epoch draft --genesis genesis.json --add-member epsilon.member.json",
+        "hotstuff epoch draft --genesis genesis.json --add 1 --as-observers --hosts audit.example",
+        "hotstuff epoch draft --genesis genesis.json --promote 4 --remove 3",
         "hotstuff epoch draft --genesis genesis.json --rotate 2",
         "hotstuff epoch draft --genesis genesis.json --state-machine-version 2",
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example --distributed",
@@ -77,12 +88,14 @@ internal sealed class EpochDraftCommand : HostCommand
             Added = arguments.GetValue(_add) ?? 0,
             Removed = arguments.GetValue(_remove),
             Rotated = arguments.GetValue(_rotate),
+            Promoted = arguments.GetValue(_promote),
+            AddsObservers = arguments.GetValue(_asObservers),
             Hosts = arguments.GetValue(_hosts),
             BasePort = arguments.GetValue(_basePort),
         };
         CheckChanges(arguments);
         changes.RequireNamedOnce();
-        var owners = _owners.Read(arguments);
+        var owners = _owners.Read(arguments) with { JoinAsObservers = changes.AddsObservers };
         var status = await _current.AskAsync(arguments, cancellationToken);
         if (status.WhyUnconfirmed is { } doubt)
             throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
@@ -100,13 +113,16 @@ internal sealed class EpochDraftCommand : HostCommand
         if (arguments.GetValue(_refresh) && current.Committee.Size == 1)
             throw ProblemException.Usage("--refresh needs at least two replicas: a single replica's share is the group key itself");
         var drafted = owners.AddTo(changes, current).Make(current, renewsShares: distributed && !arguments.GetValue(_refresh));
+        if (distributed && drafted.ObserverKeys.Count > 0)
+            throw ProblemException.Usage("--add with --as-observers cannot be combined with a key ceremony; draft two epochs");
         var members = drafted.Keys;
-        var next = NextEpoch.Draft(
+        var next = NextEpoch.DraftWithObservers(
             current,
+            drafted.Observers,
             members?.Validators,
             arguments.GetValue(_protocol),
             arguments.GetValue(_leaders),
-            owners.AddTo(_limits.Read(arguments, current.Limits)),
+            owners.AddTo(_limits.Read(arguments, current.Limits), current),
             arguments.GetValue(_version),
             members?.Commitments);
 
@@ -126,10 +142,10 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         plan.Save(file);
         Console.Out.WriteLine(
-            $"{file}: epoch {plan.Terms.Epoch.Number} with {string.Join(", ", plan.Committee.Members)}, without share keys");
+            $"{file}: epoch {plan.Terms.Epoch.Number} with {EpochReview.NodesOf(plan.Terms)}, without share keys");
         var command = $"hotstuff keygen --distributed --epoch {Path.GetFileName(file)}";
         // Admitted members take part with hotstuff member check.
-        foreach (var validator in plan.Terms.Validators.Where(one => one.IdentityKey.Length == 0 || current.Find(one.Replica) is not null))
+        foreach (var validator in plan.Terms.Validators.Where(one => one.IdentityKey is "" || current.FindNode(one.Replica) is not null))
         {
             var own = validator.IdentityKey.Length > 0
                 ? $"--key replica-{validator.Replica.Index}.key"
@@ -143,7 +159,7 @@ internal sealed class EpochDraftCommand : HostCommand
 
     private void CheckChanges(ParseResult arguments)
     {
-        Option[] members = [_replace, _add, _remove, _rotate, .. _owners.All];
+        Option[] members = [_replace, _add, _remove, _rotate, _promote, .. _owners.All];
         Option[] changes = [.. members, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");

@@ -10,7 +10,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff epoch status</c>: shows the current epoch and its current and former replicas.</summary>
 internal sealed class EpochStatusCommand : HostCommand
 {
-    private readonly CurrentReplicas _current = new();
+    private readonly CurrentReplicas _current = new() { AsksObservers = true };
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _out = NewOption.OptionalText(
         "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
@@ -48,17 +48,17 @@ internal sealed class EpochStatusCommand : HostCommand
         if (status.Configuration.Limits.Authorities is { } authorities)
             Terminal.Output.MarkupLineInterpolated($"clients need a grant of an authority: {authorities}");
         var table = new FoldedTable("replica", "clients", "epoch", "height", "checkpoint");
-        foreach (var replica in report.Replicas)
+        foreach (var replica in report.Replicas.Concat(report.Observers))
         {
             table.AddRow(
-                $"r{replica.Id}",
+                $"r{replica.Id}{(report.Observers.Contains(replica) ? " (observer)" : "")}",
                 Markup.Escape(Printable.Of(replica.Address)),
                 replica.Epoch is { } epoch ? $"{epoch}" : "[red]unreachable[/]",
                 $"{replica.Height}",
                 $"{replica.Checkpoint}");
         }
 
-        foreach (var follower in report.Followers)
+        foreach (var follower in report.Followers.ExceptBy(report.Observers.Select(observer => observer.Id), follower => follower.Id))
         {
             var state = follower.Height is null ? "[red]unreachable[/]" : "follows";
             table.AddRow($"r{follower.Id}", Markup.Escape(Printable.Of(follower.Address)), state, $"{follower.Height}", "");
@@ -106,12 +106,8 @@ internal sealed class EpochStatusCommand : HostCommand
             epoch.Signatures,
             epoch.StateMachineVersion,
             GenesisFile.Encode(epoch.Limits),
-            [.. epoch.Validators.Select((validator, i) => new ReplicaReport(
-                validator.Replica.Index,
-                validator.Address.At(validator.Address.Ports.Client),
-                status.Replicas[i]?.Epoch.Number,
-                status.Replicas[i]?.Executed.Number,
-                status.Replicas[i]?.Checkpoint.Number))],
+            [.. epoch.Validators.Zip(status.Replicas, ReportOf)],
+            [.. status.Observers.Select(observer => ReportOf(observer.Replica, observer.Status))],
             [.. before?.Committee.Members.Except(epoch.Committee.Members).Select(member => member.Index) ?? []],
             independent >= epoch.Committee.Quorum,
             [.. status.Followers.Select(follower => new FollowerReport(
@@ -125,6 +121,13 @@ internal sealed class EpochStatusCommand : HostCommand
                 EpochReview.Changes(epoch.Terms, change.Next.Configuration.Terms)))]);
     }
 
+    private static ReplicaReport ReportOf(Validator node, NodeStatus? status) => new(
+        node.Replica.Index,
+        node.Address.At(node.Address.Ports.Client),
+        status?.Epoch.Number,
+        status?.Executed.Number,
+        status?.Checkpoint.Number);
+
     private sealed record EpochReport(
         long Epoch,
         string Protocol,
@@ -132,6 +135,7 @@ internal sealed class EpochStatusCommand : HostCommand
         int StateMachineVersion,
         JsonObject Limits,
         IReadOnlyList<ReplicaReport> Replicas,
+        IReadOnlyList<ReplicaReport> Observers,
         IReadOnlyList<int> Left,
         bool MayBeSwitchedOff,
         IReadOnlyList<FollowerReport> Followers,

@@ -66,7 +66,7 @@ internal sealed class EpochSubmitCommand : HostCommand
         var answers = await HotStuffClient.ProposeEpochAsync(options, next, CurrentReplicas.AnswerBound, cancellationToken);
         foreach (var answer in answers.Where(answer => !answer.IsReached))
             Console.Out.WriteLine($"{answer.Replica} cannot be reached");
-        var invited = next.Configuration.Committee.Members.Except(current.Configuration.Committee.Members).ToList();
+        var invited = next.Configuration.Committee.Members.Where(member => current.Configuration.FindNode(member) is null).ToList();
         if (answers.All(answer => !answer.IsReached || answer.Problem is not null))
         {
             var problem = answers.FirstOrDefault(answer => answer.IsReached)?.Problem ?? "no replica answers";
@@ -78,7 +78,7 @@ internal sealed class EpochSubmitCommand : HostCommand
 
         await FollowAsync(options, next, bound, cancellationToken);
         var begun = next.Configuration;
-        Console.Out.WriteLine($"epoch {begun.Epoch.Number} has begun with {string.Join(", ", begun.Committee.Members)}");
+        Console.Out.WriteLine($"epoch {begun.Epoch.Number} has begun with {EpochReview.NodesOf(begun.Terms)}");
         return ExitCode.Ok;
     }
 

@@ -76,7 +76,7 @@ internal sealed class ChainOffer
     /// <summary>Finds a member's replica, and requires that the terms describe it as the member did.</summary>
     public Validator SeatOf(string source, Member member)
     {
-        var validator = Terms.Validators.FirstOrDefault(one => one.IdentityKey == member.IdentityKey)
+        var validator = Terms.Nodes.FirstOrDefault(one => one.IdentityKey == member.IdentityKey)
             ?? throw new ConfigurationProblemException($"{source}: no replica has the key of {member.Name}; tell the other members");
         member.RequireUnchanged(source, Terms, validator);
         return validator;

@@ -117,7 +117,7 @@ internal sealed class Member
 
     public Validator As(ReplicaId replica) => new(replica, IdentityKey, ShareKey, Address);
 
-    /// <summary>Requires that a chain's terms describe this member's replica and authority as its owner did.</summary>
+    /// <summary>Requires that a chain's terms describe this member's node, and a validator's authority, as its owner did.</summary>
     public void RequireUnchanged(string source, EpochTerms terms, Validator validator)
     {
         var changed = terms.Signatures != Signatures ? "signature scheme"
@@ -128,7 +128,7 @@ internal sealed class Member
             : null;
         if (changed is not null)
             throw new ConfigurationProblemException($"{source}: the {changed} of {validator.Replica} is not the one that {Name} signed");
-        if (Authority is not null && terms.Limits.Authorities?.Keys.Contains(Authority) != true)
+        if (Authority is not null && !terms.Observers.Contains(validator) && terms.Limits.Authorities?.Keys.Contains(Authority) != true)
             throw new ConfigurationProblemException($"{source}: the authority of {Name} is not among the chain's authorities");
     }
 

@@ -64,6 +64,8 @@ internal sealed class MemberCheckCommand : HostCommand
 
     private MemberCeremony? Ceremony(ParseResult arguments, string file, ChainOffer offer, Validator seat, string keyFile)
     {
+        if (offer.Terms.Observers.Contains(seat) && (offer.NeedsCeremony || arguments.IsGiven(_exchange)))
+            throw ProblemException.Usage($"an observer takes no part in key ceremonies; check the completed {file}, without --exchange");
         if (arguments.GetValue(_exchange) is not { } exchange)
         {
             if (offer.NeedsCeremony)

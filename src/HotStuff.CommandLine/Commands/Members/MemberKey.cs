@@ -74,6 +74,11 @@ internal sealed class MemberKey
                 ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, IdentitySecret, _shareSecret));
             }
         }
+        else if (!File.Exists(path) && terms.Observers.Contains(validator))
+        {
+            var suite = SignatureSuites.Get(terms.Signatures);
+            ReplicaKeyFile.Save(path, ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret));
+        }
         else if (!File.Exists(path))
         {
             throw new ConfigurationProblemException(

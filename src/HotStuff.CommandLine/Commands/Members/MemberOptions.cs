@@ -8,7 +8,7 @@ namespace HotStuff.CommandLine;
 internal sealed class MemberOptions
 {
     private readonly Option<string[]> _add = NewOption.RepeatableText(
-        "--add-member", "The member file of an owner to admit, with its replica and its authority; can be repeated", "FILE");
+        "--add-member", "The member file of an owner to admit or promote, with its replica and its authority; can be repeated", "FILE");
 
     private readonly Option<string[]> _remove = NewOption.RepeatableText(
         "--remove-member", "The member file of an owner whose replica and authority are removed; can be repeated", "FILE");
@@ -22,15 +22,21 @@ internal sealed class MemberOptions
 /// <summary>The owners that an epoch admits and removes.</summary>
 internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<Member> Leaving)
 {
+    /// <summary>Whether the joining owners get observers. An authority could grant any rights, so theirs are left out.</summary>
+    public bool JoinAsObservers { get; init; }
+
+    private IReadOnlyList<Member> Voting => JoinAsObservers ? [] : Joining;
+
     /// <summary>Whether the replicas need new shares of a group key. Separate owners cannot let the drafter deal those.</summary>
     public bool NeedsCeremony(EpochConfiguration current) =>
-        Joining.Count + Leaving.Count > 0 && SignatureSuites.Get(current.Signatures).HasCommitments;
+        (Voting.Count > 0 || Leaving.Any(member => !Observes(member, current))) && SignatureSuites.Get(current.Signatures).HasCommitments;
 
     public MemberChanges AddTo(MemberChanges changes, EpochConfiguration current)
     {
         if (NeedsCeremony(current) && changes.Rotated is not null)
             throw ProblemException.Usage($"with {current.Signatures} signatures, --rotate cannot be combined with member files");
-        foreach (var member in Joining)
+        var promoted = Voting.Where(member => Observes(member, current)).ToList();
+        foreach (var member in Joining.Except(promoted))
         {
             if (member.Signatures != current.Signatures)
                 throw ProblemException.Usage($"{member.Name} has keys for {member.Signatures}, and this chain uses {current.Signatures}");
@@ -48,36 +54,49 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
                 throw ProblemException.Usage($"no replica has the key of {member.Name}; if it has new keys, add --remove with its number");
         }
 
-        return changes with { Removed = string.Join(',', removed.Distinct()), Admitted = [.. Joining.Select(one => one.As(default))] };
+        var promotedNumbers = promoted.Select(member => $"{ReplicaOf(member, current)!.Value.Index}");
+        return changes with
+        {
+            Removed = string.Join(',', removed.Distinct()),
+            Promoted = string.Join(',', HostNames.Split(changes.Promoted ?? "").Union(promotedNumbers)),
+            Admitted = [.. Joining.Except(promoted).Select(one => one.As(default))],
+        };
     }
 
-    public ProtocolLimits AddTo(ProtocolLimits limits)
+    public ProtocolLimits AddTo(ProtocolLimits limits, EpochConfiguration current)
     {
         if (limits.Authorities is not { } authorities)
         {
-            return Joining.FirstOrDefault(member => member.Authority is not null) is { } member
+            return Voting.FirstOrDefault(member => member.Authority is not null) is { } member
                 ? throw ProblemException.Usage($"this chain cannot have authorities; {member.Name} needs a file made without --authority")
                 : limits;
         }
 
         // A leaving member could sign a new file with a decoy, so that its real authority stays.
-        if (Leaving.FirstOrDefault(member => member.Authority is { } key && !authorities.Keys.Contains(key)) is { } decoy)
+        if (Leaving.Where(member => !Observes(member, current))
+            .FirstOrDefault(member => member.Authority is { } key && !authorities.Keys.Contains(key)) is { } decoy)
             throw ProblemException.Usage($"the chain lacks the authority in the file of {decoy.Name}; use the file with which it joined");
-        var keys = authorities.Keys.Except(AuthoritiesOf(Leaving)).Concat(AuthoritiesOf(Joining));
+        var keys = authorities.Keys.Except(AuthoritiesOf(Leaving)).Concat(AuthoritiesOf(Voting));
         return limits with { Authorities = PublicKeys.ReadAuthorities("the next epoch's list of authorities", string.Join(',', keys)) };
     }
 
     /// <summary>Says which replicas the member files stand for, and what their owners do next.</summary>
     public IEnumerable<string> Describe(string file, EpochConfiguration current, EpochConfiguration next) =>
     [
-        .. Leaving.Select(member => $"{member.Name} leaves{(member.Authority is null ? "" : " with its authority")}"),
-        .. Joining.Select(member => $"{member.Name} joins with {ReplicaOf(member, next)}, and runs: hotstuff member check "
-            + $"{Path.GetFileName(file)}{(NeedsCeremony(current) ? " --exchange DIR" : "")}"),
+        .. Leaving.Select(member =>
+            $"{member.Name} leaves{(current.Limits.Authorities?.Keys.Contains(member.Authority!) == true ? " with its authority" : "")}"),
+        .. Joining.Select(member => Observes(member, current)
+            ? $"{member.Name} becomes a validator with {ReplicaOf(member, next)}"
+            : $"{member.Name} joins with {(JoinAsObservers ? "the observer " : "")}{ReplicaOf(member, next)}, and runs: "
+                + $"hotstuff member check {Path.GetFileName(file)}{(NeedsCeremony(current) && !JoinAsObservers ? " --exchange DIR" : "")}"),
     ];
 
     private static IEnumerable<string> AuthoritiesOf(IEnumerable<Member> members) =>
         members.Select(member => member.Authority).OfType<string>();
 
     private static ReplicaId? ReplicaOf(Member member, EpochConfiguration epoch) =>
-        epoch.Validators.FirstOrDefault(validator => validator.IdentityKey == member.IdentityKey)?.Replica;
+        epoch.Terms.Nodes.FirstOrDefault(node => node.IdentityKey == member.IdentityKey)?.Replica;
+
+    private static bool Observes(Member member, EpochConfiguration epoch) =>
+        epoch.Observers.Any(observer => observer.IdentityKey == member.IdentityKey);
 }

@@ -7,6 +7,8 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 {
     public IEnumerable<string> Lines() => [.. Terms(), .. Members(), .. Warnings().Select(warning => $"warning: {warning}")];
 
+    private bool IsObserver => offer.Terms.Observers.Any(observer => observer.Replica == own);
+
     private IEnumerable<string> Terms()
     {
         foreach (var term in PlainTerms.Of(offer.Terms))
@@ -20,7 +22,7 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 
     private IEnumerable<string> Members() => offer.IsGenesis
         ? [$"members: {string.Join(", ", offer.Founders.Select((member, i) => $"{NameOf(member)} with r{i} on {member.Address.Host}"))}"]
-        : [$"your replica: {own} on {reader.Address.Host}"];
+        : [$"your {(IsObserver ? "observer, which never votes" : "replica")}: {own} on {reader.Address.Host}"];
 
     private IEnumerable<string> Warnings()
     {
@@ -33,13 +35,15 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
                 yield return $"{string.Join(", ", host.Select(validator => validator.Replica))} have one host, whose owner can stop them";
         }
 
+        if (terms.Observers.Where(observer => observer.Replica != own).ToList() is [_, ..] others)
+            yield return $"the {EpochWarnings.Observers(others)} can read the whole state and every command, without a grant";
         if (terms.Limits.Authorities is not { } authorities)
         {
             yield return "the chain has no authorities, so anybody who can reach it may read and write everything; this cannot be changed";
             yield break;
         }
 
-        if (reader.Authority is null)
+        if (reader.Authority is null || !authorities.Keys.Contains(reader.Authority))
             yield return "you have no authority, so your clients depend on grants from others";
         // An epoch file does not say whose the other authorities are.
         foreach (var key in authorities.Keys.Where(key => offer.IsGenesis && HolderOf(key) is null))

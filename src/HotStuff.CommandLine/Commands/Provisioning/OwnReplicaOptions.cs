@@ -47,7 +47,7 @@ internal sealed class OwnReplicaOptions
             throw new ProblemException($"{file} has the fingerprint {offer.Fingerprint}, not {other}; the members have different files");
 
         var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, genesis.Signatures);
-        var validator = offer.Terms.Validators.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
+        var validator = offer.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
             ?? throw ProblemException.Usage(
                 $"{keyFile} has the keys of no replica in {file}; a replica that joined or got new keys later needs its {_epoch.Name}");
         return new OwnReplica(genesis, founding, next, validator, keys, arguments.GetValue(_authority));

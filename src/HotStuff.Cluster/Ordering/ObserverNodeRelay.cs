@@ -1,0 +1,39 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Passes this replica's broadcasts on to the observer nodes, so that the consensus actor neither encodes nor encrypts anything for them.
+/// An observer fetches what it misses.
+/// </summary>
+internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
+{
+    private PeersSnapshot _peers = PeersSnapshot.Empty;
+
+    public static Props Props(IActorRef peers) => ActorProps.Of(() => new ObserverNodeRelay(peers)).WithMailbox(ConsensusSystem.Mailbox);
+
+    protected override void PreStart() => peers.Tell(new PeersActor.Subscribe(Self));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Relay relay:
+                EffectInterpreter.SendToEach(_peers.ConnectedObservers, relay.Message);
+                break;
+            case PeersChanged changed:
+                _peers = changed.Peers;
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    /// <summary>A broadcast. It counts as peer traffic, so that the mailbox bounds it.</summary>
+    internal sealed record Relay(ConsensusMessage Message) : IPeerTraffic
+    {
+        public int Size => (Message as Proposal)?.Block.Size ?? 0;
+    }
+}

@@ -1,0 +1,48 @@
+using HotStuff.Crypto;
+
+namespace HotStuff.Host.Tests.Members;
+
+/// <summary>An owner that runs an observer with keys of its own.</summary>
+public sealed class ObservingMemberTests : IDisposable
+{
+    private readonly Owners _owners = new();
+
+    public void Dispose() => _owners.Dispose();
+
+    [Theory]
+    [InlineData("ed25519")]
+    [InlineData("bls")]
+    public async Task An_owner_joins_as_an_observer_without_a_ceremony_and_gets_its_authority_only_with_a_vote(string signatures)
+    {
+        await _owners.CreateAsync("audit", "127.0.0.1", "--authority", "--signatures", signatures, "--base-port", "20000");
+        var audit = Member.Load(_owners.MemberFileOf("audit"));
+        var limits = new Consensus.ProtocolLimits { Authorities = new([KeyGenerator.Generate("other", 1).Genesis.Validators[0].IdentityKey]) };
+        var first = EpochConfiguration.Of(KeyGenerator.Generate("test", 4, true, PortPlan.Default.Local, limits, signatures: signatures).Genesis);
+        var joining = new MemberDraft([audit], []) { JoinAsObservers = true };
+        var file = _owners.FileOf("audit", "epoch-1.json");
+
+        Draft(first, joining).Save(file);
+        (await _owners.CheckAsync("audit", file)).Succeeded();
+
+        var observed = NextEpoch.Load(file).Configuration;
+        Assert.False(joining.NeedsCeremony(first));
+        var shown = new OfferText(ChainOffer.Load(file), audit, observed.Observers[0].Replica).Lines();
+        Assert.Contains("your observer, which never votes: r4 on 127.0.0.1", shown);
+        Assert.Equal(first.Limits, observed.Limits);
+        ReplicaKeyFile.Load(_owners.FileOf("audit", "replica-4.key"), observed).Dispose();
+
+        var (promoting, leaving) = (new MemberDraft([audit], []), new MemberDraft([], [audit]));
+        var promoted = Draft(observed, promoting).Configuration;
+        Assert.Equal((signatures == "bls", false), (promoting.NeedsCeremony(observed), leaving.NeedsCeremony(observed)));
+        Assert.Equal(audit.IdentityKey, promoted.Find(observed.Observers[0].Replica)?.IdentityKey);
+        Assert.Contains(audit.Authority!, promoted.Limits.Authorities!.Keys);
+        Assert.Empty(Draft(observed, leaving).Configuration.Observers);
+    }
+
+    private static NextEpoch Draft(EpochConfiguration current, MemberDraft owners)
+    {
+        var drafted = owners.AddTo(new MemberChanges { AddsObservers = owners.JoinAsObservers }, current).Make(current);
+        return NextEpoch.DraftWithObservers(
+            current, drafted.Observers, drafted.Keys?.Validators, limits: owners.AddTo(current.Limits, current), commitments: drafted.Keys?.Commitments);
+    }
+}
