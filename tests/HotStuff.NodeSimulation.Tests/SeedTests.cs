@@ -57,6 +57,20 @@ public sealed class SeedTests
         Assert.Contains(runs, run => run.Counts.ContainsKey(count));
     }
 
+    [Fact]
+    [Trait("Run", "long")]
+    public void Observers_of_every_kind_leave_the_chain_intact()
+    {
+        string[] missing = ["added", "crashed", "slow", "frozen", "hostile", "promoted", "removed"];
+        for (var seed = 1; missing.Length > 0; seed++)
+        {
+            Assert.True(seed <= 50, $"no seed has observers that are {string.Join(", ", missing)}");
+            var run = NodeWorld.Run(seed, new NodeSpec { Faults = ["observers"] });
+            Assert.True(run.Violation is null, $"seed {seed}: {run.Violation}");
+            missing = [.. missing.Where(kind => !run.Counts.ContainsKey($"observers {kind}"))];
+        }
+    }
+
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]

@@ -91,7 +91,7 @@ internal sealed class CommittedChain(NodeWorld world)
     {
         var (needed, epoch) = (LastCommands, world.Operator.Epochs[^1].Epoch);
         var statuses = new List<NodeStatus>();
-        foreach (var node in world.Nodes.Where(node => !node.IsByzantine && world.Operator.Epochs[^1].Find(node.Id) is not null))
+        foreach (var node in world.Nodes.Where(node => !node.IsByzantine && world.Operator.Current.FindNode(node.Id) is not null))
         {
             if (await node.StatusAsync(judge) is not { } status)
                 return $"{node.Id} to answer";

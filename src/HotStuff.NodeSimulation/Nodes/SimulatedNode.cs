@@ -119,7 +119,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         string? failure;
         try
         {
-            var signer = new KeyRing(Keys, Keys[0], () => Signing);
+            var signer = new KeyRing(Keys, Keys[0], () => Signing) { SignsShare = RequireNoObserver };
             Func<Replica, EffectFilter>? misbehave = Behaviour is null ? null : Misbehave;
             var node = await ReplicaNode.StartCheckedAsync(
                 environment, _ => { }, Settings, world.Genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
@@ -152,10 +152,22 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var observer = new NodeObserver(node, process.Time);
         var loop = new TickLoop(
             client,
-            now => typed.NeedsTick(now, node.Configuration.StateMachineVersion),
-            async () => await observer.ReportAsync() is { Protocol.HasAbandonedCommands: true },
+            now => IsValidator() && typed.NeedsTick(now, node.Configuration.StateMachineVersion),
+            async () => IsValidator() && await observer.ReportAsync() is { Protocol.HasAbandonedCommands: true },
             problem => world.Note($"{Id} cannot tick: {problem}"));
         return loop.RunAsync(CancellationToken.None);
+
+        bool IsValidator() => node.Configuration.Committee.Contains(Id);
+    }
+
+    private void RequireNoObserver()
+    {
+        // While the node starts, its epoch is unknown here, so the latest proposed one stands in.
+        if (Joins?.Configuration.FindObserver(Id) is not null && (Node?.Configuration ?? world.Operator.Current) is var epoch
+            && !world.Operator.Epochs.Any(earlier => earlier.Epoch <= epoch.Epoch && earlier.Committee.Contains(Id)))
+        {
+            world.Fail(Checks.OnlyObserves, $"the observer {Id} signed a share of a certificate in epoch {epoch.Epoch.Number}");
+        }
     }
 
     private EffectFilter Misbehave(Replica replica)

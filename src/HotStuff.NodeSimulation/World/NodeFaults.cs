@@ -43,6 +43,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("salvage", Timing.Once, one => one.Salvage()),
         ("backup", Timing.Once, one => one.BackUp()),
         (Disaster, Timing.Once, _ => { }),
+        ("observers", Timing.Once, one => one.AddObservers()),
     ];
 
     private static readonly FrozenSet<string> SyncResponses =
@@ -394,6 +395,8 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     }
 
     private void Reconfigure() => world.Operator.Reconfigure(_dice);
+
+    private void AddObservers() => new ObserverNodeFaults(world, fault, _dice).Inject();
 
     private void Upgrade()
     {

@@ -56,6 +56,7 @@ internal static class Checks
     public const string Rights = nameof(Rights);
     public const string ShownTruly = nameof(ShownTruly);
     public const string Restores = nameof(Restores);
+    public const string OnlyObserves = nameof(OnlyObserves);
     public const string Bounded = nameof(Bounded);
     public const string Invariant = nameof(Invariant);
     public const string Replayable = nameof(Replayable);

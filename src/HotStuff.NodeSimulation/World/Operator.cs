@@ -36,7 +36,7 @@ internal sealed class Operator
     /// <summary>All epochs by number. The last one may only be proposed.</summary>
     public IReadOnlyList<EpochConfiguration> Epochs => _epochs;
 
-    private EpochConfiguration Current => _epochs[^1];
+    public EpochConfiguration Current => _epochs[^1];
 
     private IEnumerable<SimulatedNode> Validators => _world.Nodes.Where(node => Current.Find(node.Id) is not null);
 
@@ -92,7 +92,8 @@ internal sealed class Operator
                 break;
             default:
                 // Only one founder leaves, so that clients still find the chain with the genesis file.
-                await AdmitAsync(replaced: Validators.Count() < _world.Nodes.Count || dice.Chance(300) ? null : dice.Pick(others));
+                var hasOneLeft = _epochs.SelectMany(epoch => epoch.Validators).Any(former => Current.Find(former.Replica) is null);
+                await AdmitAsync(replaced: hasOneLeft || dice.Chance(300) ? null : dice.Pick(others));
                 break;
         }
     });
@@ -136,7 +137,8 @@ internal sealed class Operator
 
     private static ClientKey NewClientKey(SimulatedProcess process) => new(Signatures.Ed25519Keys.Import(process.RandomBytes(32)));
 
-    private void Enqueue(string what, Func<Task> change)
+    /// <summary>Runs a change after all earlier ones.</summary>
+    public void Enqueue(string what, Func<Task> change)
     {
         var (previous, done) = (_previous, new TaskCompletionSource());
         _previous = done.Task;
@@ -177,18 +179,18 @@ internal sealed class Operator
         replaced.Leave();
     }
 
-    private ReplicaSigner NewKeys(ReplicaId replica)
+    public ReplicaSigner NewKeys(ReplicaId replica)
     {
         var suite = SignatureSuites.Get(Current.Signatures);
         var share = suite.GenerateKeys(1, 1, _process.RandomBytes).Secrets[0];
         return new ReplicaKeys(Genesis.ChainId, suite, replica, _process.RandomBytes(ReplicaKeys.SecretSize), share).CreateSigner();
     }
 
-    private static Validator Describe(ReplicaSigner keys) =>
+    public static Validator Describe(ReplicaSigner keys) =>
         new(keys.Replica, keys.IdentityKey, keys.ShareKey, AddressOf(keys.Replica.Index));
 
     /// <summary>Collects the approvals, and proposes the epoch until it has begun.</summary>
-    private async Task ChangeAsync(string what, NextEpoch next)
+    public async Task ChangeAsync(string what, NextEpoch next)
     {
         foreach (var validator in Current.Validators.Union(next.Configuration.Validators))
             next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);

@@ -1,0 +1,126 @@
+using HotStuff.Cluster;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// Adds observers in an epoch, makes some of them faulty for good, and later promotes or removes one. Observers are not among the f faulty
+/// replicas, so all other checks must hold whatever they do.
+/// </summary>
+internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Dice dice)
+{
+    // More than the blocks that were proposed, but not committed, when the validators closed their links.
+    private const int BlocksInFlight = 10;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+
+    private readonly SimulatedProcess _process = world.NewProcess("operator of observers");
+    private readonly List<SimulatedNode> _observers = [];
+
+    private EpochConfiguration Current => world.Operator.Current;
+
+    public void Inject()
+    {
+        world.PeerTraffic.Rules.Add(RequireNoFetchFromObserver);
+        world.Operator.Enqueue("the observers' epoch", AddAsync);
+        // The queue keeps the order, and other reconfigurations may come in between.
+        world.Agenda.Schedule(fault.Duration, () => world.Operator.Enqueue("a promotion or removal of an observer", ChangeOneAsync));
+    }
+
+    private async Task AddAsync()
+    {
+        // More than f observers could satisfy an f+1 rule on their own.
+        var keys = Enumerable.Range(world.Nodes.Count, dice.Between(1, 3)).Select(i => world.Operator.NewKeys(new ReplicaId(i))).ToList();
+        var draft = NextEpoch.DraftWithObservers(Current, keys.Select(Operator.Describe));
+        foreach (var own in keys)
+        {
+            var node = world.AddNode(own, draft);
+            node.Version = world.Nodes.Max(other => other.Version);
+            _observers.Add(node);
+            world.Count("observers added");
+            if (dice.Chance(300))
+                node.Start();
+        }
+
+        await world.Operator.ChangeAsync($"the observers {string.Join(", ", _observers.Select(node => node.Id))}", draft);
+        foreach (var node in _observers)
+        {
+            node.Start();
+            Afflict(node);
+        }
+    }
+
+    private void Afflict(SimulatedNode node)
+    {
+        var delay = dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        switch (dice.Below(6))
+        {
+            case 0:
+                world.Count("observers crashed");
+                world.Agenda.Schedule(delay, () => node.Crash(fault.Duration, world.Plan.Durability == Storage.Durability.Fsync));
+                break;
+            case 1:
+                world.Count("observers slow");
+                world.Note($"the observer {node.Id} has a slow executor and disk");
+                node.Machine.ExecutorDelay = node.Machine.DiskDelay = TimeSpan.FromMilliseconds(dice.Pick([50, 300]));
+                break;
+            case 2:
+                world.Count("observers frozen");
+                world.Note($"the observer {node.Id} is about to freeze for good");
+                node.IsByzantine = true;
+                world.Agenda.Schedule(delay, () => node.Process?.PausedUntil = TimeSpan.FromDays(1));
+                break;
+            case 3 or 4:
+                world.Count("observers hostile");
+                HostileObserverNode.Start(world, node, dice.Fork());
+                break;
+        }
+    }
+
+    private async Task ChangeOneAsync()
+    {
+        var node = dice.Pick(_observers);
+        if (!node.IsByzantine && dice.Chance(650))
+        {
+            world.Count("observers promoted");
+            node.Machine.ExecutorDelay = TimeSpan.Zero;
+            node.Machine.DiskDelay = Machine.UsualDiskDelay;
+            var promotion = NextEpoch.Draft(Current, [.. Current.Validators, Current.FindObserver(node.Id)!]);
+            await world.Operator.ChangeAsync($"the observer {node.Id} is promoted", promotion);
+        }
+        else if (dice.Chance(600))
+        {
+            world.Count("observers removed");
+            var removal = NextEpoch.DraftWithObservers(Current, Current.Observers.Where(observer => observer.Replica != node.Id));
+            await world.Operator.ChangeAsync($"the observer {node.Id} is removed", removal);
+            world.Launch(_process, () => RequireCutOffAsync(node, removal.Configuration.Epoch));
+        }
+    }
+
+    /// <summary>A removed observer keeps running. Once all replicas are in the epoch without it, it must get no more blocks.</summary>
+    private async Task RequireCutOffAsync(SimulatedNode removed, Epoch since)
+    {
+        while (world.Nodes.Except(_observers).Any(node => !node.HasLeft && !(node.Node?.Configuration.Epoch >= since)))
+            await _process.Delay(Pause);
+        await _process.Delay(Pause);
+        var last = world.Chain.Height.Number + BlocksInFlight;
+        // A disaster may follow, in which every node is restored from a backup.
+        for (; !world.IsServed; await _process.Delay(Pause))
+        {
+            if ((await removed.StatusAsync(_process))?.Committed.Number > last && !world.IsServed)
+                world.Fail(Checks.OnlyObserves, $"the removed observer {removed.Id} still gets blocks");
+        }
+    }
+
+    /// <summary>Whoever asks an observer for data would also count its answers among those of f+1 peers.</summary>
+    private bool RequireNoFetchFromObserver(PeerMessageInFlight message)
+    {
+        if (message.Manifest is Manifests.BlockRequest or Manifests.RangeRequest or Manifests.SnapshotRequest
+            && _observers.Find(node => node.Machine == message.To) is { } asked
+            && !world.Operator.Epochs.Any(epoch => epoch.Committee.Contains(asked.Id)))
+        {
+            world.Fail(Checks.OnlyObserves, $"{message.From.Name} fetches from the observer {asked.Id}");
+        }
+
+        return false;
+    }
+}
