@@ -59,7 +59,7 @@ test('the arrow keys step from mark to mark, and each is explained', { skip }, a
 test('chain, replicas and figures are those of the moment that is shown', { skip }, async () => {
   await visit(browser, url, {}, async (page) => {
     await page.keyboard.press('Space');
-    await seek(page, 500);
+    await seek(page, 320);
     await says(page, '#replicas', /r1crashed/);
     await says(page, '#view', /^4$/);
     const states = await page.$$eval('#chain-rows tr', (rows) => rows.map((row) => row.children[4].textContent));
