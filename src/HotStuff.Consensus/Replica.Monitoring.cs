@@ -22,6 +22,7 @@ public sealed partial class Replica
         ClockDifference = _clock.Difference,
         HasAbandonedCommands = _options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _mempool.Oldest,
+        IsIdle = _viewTimer.Starts == 0 && !_pacemaker.Complaining,
     };
 
     /// <summary>Sizes of retained input.</summary>

@@ -140,4 +140,7 @@ public sealed record ProtocolStatus(
 
     /// <summary>The oldest pending batch; null if there is none.</summary>
     internal SegmentKey? OldestPending { get; init; }
+
+    /// <summary>Whether the replica waits for nothing, so that its view cannot time out.</summary>
+    internal bool IsIdle { get; init; }
 }

@@ -5,7 +5,7 @@ using OpenTelemetry.Trace;
 
 namespace HotStuff.Hosting;
 
-/// <summary>OpenTelemetry metrics and traces of the replica.</summary>
+/// <summary>OpenTelemetry metrics and traces of the replica and the client.</summary>
 public static class HotStuffTelemetryExtensions
 {
     /// <summary>
@@ -20,7 +20,8 @@ public static class HotStuffTelemetryExtensions
 
     /// <summary>
     /// Collects the source <c>HotStuff</c> (<see cref="CommandTraces.SourceName"/>), and makes <c>hotstuff.traces.enabled</c> default to
-    /// on. <c>hotstuff.traces.sample</c> sets the fraction of commands traced.
+    /// on. A client's commands join the caller's trace, on the replicas too. <c>hotstuff.traces.sample</c> sets the fraction of batches
+    /// that also get a trace of their own.
     /// </summary>
     public static TracerProviderBuilder AddHotStuffInstrumentation(this TracerProviderBuilder builder)
     {

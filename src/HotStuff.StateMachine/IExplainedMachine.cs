@@ -8,6 +8,9 @@ internal interface IExplainedMachine
     /// <summary>The last exception that became an error result.</summary>
     Exception? LastFailure { get; }
 
+    /// <summary>Null if the requests have no names.</summary>
+    IRequestLabels? Labels => null;
+
     string Describe(ReadOnlySpan<byte> command);
 
     string DescribeResult(ReadOnlySpan<byte> command, ReadOnlySpan<byte> result);

@@ -102,8 +102,17 @@ public sealed class TypedClient
     /// </summary>
     public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
-        var answer = await _client.QueryAsync(BytesOf(query), cancellationToken);
-        return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
+        ArgumentNullException.ThrowIfNull(query);
+        using var span = RequestSpan.Start("query", query);
+        try
+        {
+            var answer = await _client.QueryAsync(BytesOf(query), cancellationToken);
+            return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
     }
 
     /// <summary>
@@ -156,23 +165,40 @@ public sealed class TypedClient
         ArgumentNullException.ThrowIfNull(command);
         var now = _clock.GetUtcNow();
         var isNamed = !string.IsNullOrEmpty(request);
-        var bytes = Envelope.Command(
-            isNamed ? RequestKind.NamedCommand : RequestKind.Command,
-            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : NewRequestId(now),
-            _submitter.DeadlineAfter(now, Patience),
-            CallOf(command));
-        var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
-        return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span), receipt);
+        using var span = RequestSpan.Start("send", command);
+        try
+        {
+            var bytes = Envelope.Command(
+                isNamed ? RequestKind.NamedCommand : RequestKind.Command,
+                isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : NewRequestId(now),
+                _submitter.DeadlineAfter(now, Patience),
+                CallOf(command));
+            var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
+            return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span), receipt);
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
     }
 
     private async Task<(TAnswer Answer, long LastChange, Receipt? Receipt)> SubmitQueryAsync<TAnswer>(
         IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
     {
-        var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
-        var body = Responses.BodyOf(answer, query, _client);
-        return body.Length < 8
-            ? throw Responses.NotTyped()
-            : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
+        ArgumentNullException.ThrowIfNull(query);
+        using var span = RequestSpan.Start("read", query);
+        try
+        {
+            var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
+            var body = Responses.BodyOf(answer, query, _client);
+            return body.Length < 8
+                ? throw Responses.NotTyped()
+                : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
     }
 
     // An id starts with the time, because with ascending ids only a few pages of an incremental snapshot change. The rest is unpredictable,
@@ -185,11 +211,7 @@ public sealed class TypedClient
         return id;
     }
 
-    private byte[] BytesOf(object query)
-    {
-        ArgumentNullException.ThrowIfNull(query);
-        return [(byte)RequestKind.Query, .. CallOf(query)];
-    }
+    private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. CallOf(query)];
 
     // Format 1 compares the bytes of a retry, so all clients of such a chain must write the same ones. Format 2 accepts either form.
     private byte[] CallOf(object request)

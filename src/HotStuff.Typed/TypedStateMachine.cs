@@ -25,6 +25,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private readonly StoredResponses _responses;
     private readonly ChangeEncoding _changes;
     private readonly TypedViews _views;
+    private readonly RequestLabels _labels;
 
     // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
@@ -45,6 +46,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         Declarations = new Declarations(this);
         _changes = new ChangeEncoding(Declarations);
         _views = new TypedViews(this, _store);
+        _labels = new RequestLabels(GetType().Name, Declarations);
     }
 
     /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
@@ -66,6 +68,8 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     internal Action<string, Exception>? Failed { get; set; }
 
     Exception? IExplainedMachine.LastFailure => LastFailure;
+
+    IRequestLabels IExplainedMachine.Labels => _labels;
 
     private Exception? LastFailure { get; set; }
 

@@ -29,12 +29,18 @@ public sealed class ApiTests
     {
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Counters.Refused(Refusal.OldView);
+        server.Node.Counters.Requests!.Add(1, StateMachine.RequestOutcome.NotUnderstood, TimeSpan.Zero);
 
         var node = await server.Client.GetStringAsync("/api/v1/node");
 
         Assert.Equal(
             """{"id":1,"view":12,"leader":3,"height":8,"committed":9,"lockedView":10,"highQcView":11,"peers":3,"pending":5,"timeouts":2,"commands":70,"blocks":7"""
-            + ""","version":"1.2.3","uptimeS":61,"cpuS":1.5,"rssMb":100,"checkpoint":0,"oldest":0,"evidence":0,"paused":false,"ready":true,"members":[],"refusals":{"oldView":1}}""",
+            + ""","version":"1.2.3","uptimeS":61,"cpuS":1.5,"rssMb":100,"checkpoint":0,"oldest":0,"evidence":0,"paused":false,"ready":true,"members":[],"refusals":{"oldView":1},"""
+            + """
+              "epoch":0,"rulesVersion":1,"latestRulesVersion":1,"health":{"verdict":"noQuorum","tolerates":0,"replicas":[
+              {"id":0,"state":"disconnected"},{"id":1,"state":"working"},{"id":2,"state":"disconnected"},{"id":3,"state":"disconnected"}
+              ],"problem":null},"service":{"name":"Ledger","requests":{"Pay1":{"notUnderstood":1}}}}
+              """.ReplaceLineEndings(""),
             node);
     }
 

@@ -61,6 +61,19 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
+    public async Task Every_name_and_outcome_of_a_service_has_a_series()
+    {
+        await using var server = await ServerUnderTest.StartAsync();
+        server.Node.Counters.Requests!.Add(19, StateMachine.RequestOutcome.NoRoom, TimeSpan.FromMilliseconds(250));
+
+        var lines = (await server.Client.GetStringAsync("/metrics")).Split('\n');
+
+        Assert.Equal(20 * 8, lines.Count(line => line.StartsWith("hotstuff_requests_total{name=", StringComparison.Ordinal)));
+        Assert.Contains("hotstuff_requests_total{name=\"Pay19\",outcome=\"noRoom\",replica=\"r1\"} 1", lines);
+        Assert.Contains("hotstuff_request_time_seconds_total{name=\"Pay19\",replica=\"r1\"} 0.25", lines);
+    }
+
+    [Fact]
     public async Task Metrics_of_an_unresponsive_replica_are_omitted_rather_than_stale()
     {
         var time = new ManualTime();

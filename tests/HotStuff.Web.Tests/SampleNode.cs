@@ -3,6 +3,7 @@ using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 
@@ -17,6 +18,8 @@ internal static class SampleNode
 
     public static FakeNode Create() => new(Chain, Shared)
     {
+        // More series than the default limit of an instrument.
+        Counters = { Requests = new RequestCounters(new Labels([.. Enumerable.Range(0, 20).Select(i => $"Pay{i}")])) },
         DataDirectory = Directory.CreateTempSubdirectory("hotstuff-fake-").FullName,
         Peers = PeersSnapshot.Empty,
         Report = new NodeReport(
@@ -62,4 +65,15 @@ internal static class SampleNode
         new(Id(id), Id(parent), new Height(id), new View(view), new ReplicaId(2), 100, 2048, state);
 
     private static BlockId Id(byte id) => new(new Digest([.. Enumerable.Repeat(id, Digest.Size)]));
+
+    private sealed record Labels(IReadOnlyList<string> Names) : IRequestLabels
+    {
+        public string Service => "Ledger";
+
+        public Action<int, RequestOutcome>? TimerRan { get; set; }
+
+        public int IndexOf(ReadOnlySpan<byte> request) => throw new NotSupportedException();
+
+        public RequestOutcome OutcomeOf(ReadOnlySpan<byte> result) => throw new NotSupportedException();
+    }
 }

@@ -1,3 +1,6 @@
+using System.Diagnostics;
+using HotStuff.StateMachine;
+
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Numbers the commands of the current session, packs them into signed batches, and passes those to the sender.</summary>
@@ -6,6 +9,7 @@ internal sealed class CommandBatcher(
     ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
 {
     private readonly TimeProvider _time = options.TimeProvider;
+    private readonly TraceSender _traces = new(links, options.TimeProvider);
     private volatile ClientIdentity? _identity;
     private SegmentBuilder? _builder;
     private bool _isOpen;
@@ -31,6 +35,7 @@ internal sealed class CommandBatcher(
     }
 
     /// <summary>Adds a command to the current batch. <paramref name="owner"/> receives its outcome.</summary>
+    /// <remarks>The state of an owner's task is the command's <see cref="Tracing.Parent"/>.</remarks>
     public void Append(ReadOnlyMemory<byte> command, object owner, long tag, int index)
     {
         if (!_isOpen)
@@ -44,7 +49,10 @@ internal sealed class CommandBatcher(
             SealBatch();
         }
 
-        _builder!.Add(window.Add(owner, tag, index), command);
+        var sequence = window.Add(owner, tag, index);
+        _builder!.Add(sequence, command);
+        if (owner is TaskCompletionSource<CommandResult> { Task.AsyncState: Activity parent })
+            _traces.Send(sequence, parent.Context);
         if (receipt is not null)
             SealBatch(receipt);
     }

@@ -111,8 +111,8 @@ internal sealed class CommandPipeline : IDisposable
         }
     }
 
-    public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
-        SubmitAsync(command, new TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously), cancellation);
+    public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) => SubmitAsync(
+        command, new TaskCompletionSource<CommandResult>(Tracing.Parent, TaskCreationOptions.RunContinuationsAsynchronously), cancellation);
 
     public ValueTask<CommandResult> SubmitAsync(
         ReadOnlyMemory<byte> command, TaskCompletionSource<CommandResult> completion, CancellationToken cancellation)

@@ -8,7 +8,8 @@ namespace HotStuff.Client.Sessions;
 /// Awaits a command's result and collects signatures for its receipt. <see cref="Add"/> runs under the pipeline's lock, never after
 /// completion.
 /// </summary>
-internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+internal sealed class ReceiptRequest()
+    : TaskCompletionSource<CommandResult>(Tracing.Parent, TaskCreationOptions.RunContinuationsAsynchronously)
 {
     // Only each replica's latest signature is kept.
     private readonly Dictionary<ReplicaId, (SegmentResults Results, ReceiptSignature Signature)> _signed = [];

@@ -58,6 +58,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _recovery.Start(_committed);
+        // The replayed commands were counted before the restart.
+        ExecutionObserver.Attach(_setup);
         PublishHeight();
     }
 

@@ -108,6 +108,7 @@ internal sealed class QueryScheduler(
     private void Answer(ExecutorActor.Ask ask, IActorRef asker)
     {
         _answer.ResetWrittenCount();
+        var began = Time.GetTimestamp();
         string? denial;
         try
         {
@@ -117,15 +118,24 @@ internal sealed class QueryScheduler(
         {
             // Queries do not change the state. If the exception stopped the node, one client could stop all replicas.
             Warn(exception);
+            Count(ask, began, RequestOutcome.Failed);
             Reply(ask, asker, default, QueryOutcome.Failed);
             return;
         }
 
         state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
+        Count(ask, began, denial is null ? null : RequestOutcome.Denied);
         if (denial is null)
             Reply(ask, asker, _answer.WrittenMemory.ToArray(), QueryOutcome.Answered);
         else
             Reply(ask, asker, Encoding.UTF8.GetBytes(denial), QueryOutcome.Denied);
+    }
+
+    /// <summary>Without an outcome, the answer tells it.</summary>
+    private void Count(ExecutorActor.Ask ask, long began, RequestOutcome? outcome)
+    {
+        if (counters?.Requests is { Labels: var labels } requests)
+            requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
     private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)

@@ -88,6 +88,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             MaxSegmentCommands = (uint)options.SegmentCommands,
             MaxSegmentBytes = (uint)options.SegmentBytes,
             Version = options.Version,
+            TracesPerSecond = (uint)(options.Traces?.PerAddress ?? 0),
             KnowsAddresses = options.Addresses is not null,
         };
         if (options.Signatures is { } signatures)

@@ -82,6 +82,8 @@ public sealed record ClientListenerOptions
 
     internal Action<string>? Warn { get; init; }
 
+    internal ClientTraces? Traces { get; init; }
+
     internal ClientTls? Tls { get; init; }
 
     internal NodeAddresses? Addresses { get; init; }

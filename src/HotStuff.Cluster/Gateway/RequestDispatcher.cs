@@ -60,7 +60,8 @@ internal sealed class RequestDispatcher(
             (FrameType.OpenSession, true)
                 when options.Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
                 OnOpenSession(open, signatures),
-            (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) => OnSubmit(submit),
+            (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) =>
+                submit.TraceParent.IsEmpty ? OnSubmit(submit) : OnTraceParent(submit),
             (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => OnQuery(query),
             (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => OnStatus(status),
             (FrameType.AddressNotices, true)
@@ -158,6 +159,15 @@ internal sealed class RequestDispatcher(
             handler.Retried(connection, segment);
         else
             handler.Submitted(connection, segment);
+        return null;
+    }
+
+    private ClientDisconnect? OnTraceParent(Submit submit)
+    {
+        if (!_hasSession || !submit.Segment.IsEmpty || TraceParent.Read(submit.TraceParent.Span) is not { } parent)
+            return ClientDisconnect.BadMessage;
+        if (options.Traces?.TryExpect(connection.Address, Client, (long)submit.TracedSequence, parent) != true)
+            throttle.Charge(submit.TraceParent.Length);
         return null;
     }
 

@@ -2,38 +2,50 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Security.Cryptography;
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Traces commands from gateway to reply, in the ActivitySource <c>HotStuff</c>. Thread-safe.</summary>
+/// <summary>Traces a sample of batches from gateway to reply, in the ActivitySource <c>HotStuff</c>. Thread-safe.</summary>
 /// <remarks>
 /// The trace id is a hash of the client and the batch's first sequence number, and it decides sampling. So all replicas trace the same
-/// commands, and a collector can join their spans without context propagation.
+/// commands, and a collector can join their spans without context propagation. A client can choose numbers that are sampled, so the spans
+/// per second are limited too.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandTraces
 {
     /// <summary>The name of the ActivitySource.</summary>
-    public const string SourceName = "HotStuff";
-
-    private static readonly ActivitySource Source = new(SourceName);
+    public const string SourceName = Tracing.SourceName;
 
     private readonly UInt128 _bound;
     private readonly string _replica;
+    private readonly TimeProvider _time;
+    private readonly SpanBudget _budget;
 
-    private CommandTraces(double sample, ReplicaId replica)
+    private CommandTraces(TracesSettings settings, ReplicaId replica, TimeProvider time)
     {
-        _bound = (UInt128)(sample * Math.Pow(2, 64));
+        _bound = (UInt128)(settings.Sample * Math.Pow(2, 64));
         _replica = replica.ToString();
+        _time = time;
+        _budget = new SpanBudget(settings.MaxSpansPerSecond, share: settings.MaxSpansPerSecond, time);
+        OfClients = new ClientTraces(settings.MaxSpansPerSecond, replica, time);
     }
 
-    private static DateTimeOffset Now => HostRuntime.Default.Time.GetUtcNow();
+    /// <summary>The traces that clients have begun, which have a budget of their own.</summary>
+    internal ClientTraces OfClients { get; }
+
+    private static ActivitySource Source => Tracing.Source;
+
+    private DateTimeOffset Now => _time.GetUtcNow();
 
     /// <summary>Creates a replica's tracer; null if tracing is off.</summary>
-    public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) =>
-        settings.Enabled ? new CommandTraces(settings.Sample, replica) : null;
+    public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) => Create(settings, replica, HostRuntime.Default.Time);
+
+    internal static CommandTraces? Create(TracesSettings settings, ReplicaId replica, TimeProvider time) =>
+        settings.Enabled ? new CommandTraces(settings, replica, time) : null;
 
     /// <summary>The trace id of a client batch, equal on all replicas.</summary>
     public static ActivityTraceId TraceIdOf(ClientId client, long firstSequence)
@@ -87,7 +99,7 @@ public sealed class CommandTraces
         if (!Source.HasListeners())
             return;
         var id = TraceIdOf(client, firstSequence);
-        if (!IsSampled(id))
+        if (!IsSampled(id) || !_budget.TryTake(this))
             return;
         // No replica knows the others' span ids, so all spans are roots.
         var context = new ActivityContext(id, default, ActivityTraceFlags.Recorded, isRemote: true);

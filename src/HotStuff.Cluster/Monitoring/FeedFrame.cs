@@ -66,6 +66,9 @@ public sealed record FeedFrame
     /// <summary>Whether an operator paused the replica.</summary>
     public bool Paused { get; init; }
 
+    /// <summary>Whether the replica waits for nothing, so that its view cannot time out.</summary>
+    public bool Idle { get; init; }
+
     /// <summary>The occurrences, oldest first.</summary>
     public IReadOnlyList<FeedOccurrence> Occurrences { get; init; } = [];
 

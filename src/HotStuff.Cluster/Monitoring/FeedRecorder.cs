@@ -64,6 +64,7 @@ public sealed class FeedRecorder(ReplicaId replica)
             HighQcView = status.HighQcView.Number,
             Pending = status.PendingCommands,
             Timeouts = status.Timeouts,
+            Idle = status.IsIdle,
             Occurrences = [.. _usual.Concat(_rare).OrderBy(one => one.Order).Select(one => one.Occurrence)],
             Omitted = _omitted,
         };

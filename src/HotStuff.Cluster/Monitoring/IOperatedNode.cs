@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Client;
@@ -102,6 +103,9 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 
     /// <summary>How long commands have waited without a commit; null while view changes could explain the wait.</summary>
     internal TimeSpan? Stalled { get; init; }
+
+    /// <summary>Whether each connected, authenticated peer is working or silent.</summary>
+    internal IReadOnlyDictionary<ReplicaId, ValidatorState> Peers { get; init; } = ReadOnlyDictionary<ReplicaId, ValidatorState>.Empty;
 }
 
 /// <summary>A block's state at one replica.</summary>

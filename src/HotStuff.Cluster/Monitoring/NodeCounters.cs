@@ -18,6 +18,11 @@ public sealed class NodeCounters
     private long _flushes;
     private long _queriesFailed;
 
+    /// <summary>Null unless the state machine's requests have names.</summary>
+    internal RequestCounters? Requests { get; set; }
+
+    internal PeerActivity Peers { get; } = new();
+
     /// <summary>Counts a rejected input.</summary>
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);
 

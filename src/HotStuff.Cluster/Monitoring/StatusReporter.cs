@@ -24,7 +24,7 @@ internal sealed class StatusReporter(
     public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
     {
         var inquiry = await AskAsync(withDigest, cancellation);
-        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica };
+        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica, Peers = StatesOf(inquiry.Peers) };
         var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
         return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
     }
@@ -104,6 +104,14 @@ internal sealed class StatusReporter(
     {
         using var bound = new Deadline(AnswerBound, opened.Runtime.Time, cancellation);
         return await actors.Gateway.Ask<StatusInquiry>(new StatusInquiry(this, 0, withDigest), bound.Token);
+    }
+
+    private Dictionary<ReplicaId, ValidatorState> StatesOf(PeersSnapshot peers)
+    {
+        var count = peers.Links.Count();
+        return peers.Links.Where(IsReached).Select(link => link.Address.Replica).ToDictionary(
+            peer => peer,
+            peer => actors.Counters.Peers.IsSilent(peer, count, opened.Runtime.Time) ? ValidatorState.Silent : ValidatorState.Working);
     }
 
     // A peer stays authenticated after its process exits, so the connection is checked too.

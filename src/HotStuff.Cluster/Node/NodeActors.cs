@@ -46,6 +46,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
     public ClientSignatures? ClientSignatures { get; private set; }
 
+    /// <summary>Null if tracing is off.</summary>
+    public ClientTraces? ClientTraces => _traces?.OfClients;
+
     private TimeProvider Time => opened.Runtime.Time;
 
     /// <summary>Starts all actors. Consensus starts after those that it drives, and introduces itself to them.</summary>
@@ -61,7 +64,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
         var state = CreateState(stateMachine);
         _backend = OpenBackend(state);
-        _traces = CommandTraces.Create(settings.Traces, opened.Self);
+        _traces = CommandTraces.Create(settings.Traces, opened.Self, Time);
+        if (stateMachine is IExplainedMachine { Labels: { } labels })
+            Counters.Requests = new RequestCounters(labels);
         StartWatch(failed);
 
         var gateway = StartGateway(current, describe);

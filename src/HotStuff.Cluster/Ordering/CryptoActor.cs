@@ -93,6 +93,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
                 _early.Clear();
                 break;
             case PeersChanged changed:
+                // A peer that has just connected needs time to send something.
+                foreach (var peer in (changed with { NextResend = null }).ToCatchUp(_peers))
+                    _setup.Counters.Peers.Heard(peer, _setup.Time.GetTimestamp());
                 _peers = changed.Peers;
                 break;
             case ConsensusReady ready:
@@ -198,6 +201,13 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         // The gate has applied this rule only if the connection was already authenticated.
         if (_peers.Find(message.From)!.IsObserver && !ObserverNodeGate.Allows(frame.Manifest, frame.Size))
             return default;
+        // Some messages name a sender without proof, so the connection decides. DotNetty does not tell the connection.
+        if (message is ProtocolMessage protocol && protocol.Message.Epoch == _setup.Epoch
+            && (frame.Source is null || frame.Source.Peer == message.From))
+        {
+            _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
+        }
+
         var outcome = Checked(message, frame);
         if (outcome.Refusal is Refusal.BadSignature)
             frame.Source?.Refuse(TransportRefusal.Forged);

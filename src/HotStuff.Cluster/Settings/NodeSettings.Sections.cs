@@ -172,7 +172,11 @@ public sealed record LogFileSettings(string? Path = null, long MaxBytes = long.M
 /// <param name="Sample">The fraction of client batches to trace, 0 to 1.</param>
 /// <param name="Endpoint">Where spans are sent, by OTLP over HTTP; null: nowhere.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint);
+public sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint)
+{
+    /// <summary>The limit for sampled batches, and separately for the traces of clients.</summary>
+    internal int MaxSpansPerSecond { get; init; } = 1000;
+}
 
 /// <summary>The signer process that has the replica's keys.</summary>
 /// <param name="Address">Where it listens; null: the keys are in <see cref="NodeSettings.KeyFile"/>.</param>

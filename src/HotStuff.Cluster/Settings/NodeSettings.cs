@@ -218,7 +218,10 @@ public sealed record NodeSettings
             read.OptionalFile("commands.certificate-key-file"),
             read.OptionalFile("commands.trusted-certificates-file")),
         Traces = new TracesSettings(
-            read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint")),
+            read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint"))
+        {
+            MaxSpansPerSecond = read.Number("traces.max-spans-per-second", 8, 100_000),
+        },
         Akka = AkkaSection(config),
     };
 

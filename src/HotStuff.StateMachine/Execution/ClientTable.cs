@@ -78,6 +78,8 @@ public sealed class ClientTable
     /// <summary>Is told the result of each command that runs.</summary>
     internal Inspector? Inspector { get; set; }
 
+    internal IExecutionObserver? Observer { get; set; }
+
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
 
@@ -270,6 +272,7 @@ public sealed class ClientTable
             {
                 if (run.Count == 0)
                     run = new Run(sequence, 0, _results.Length, 0);
+                Observer?.Begin(sequence);
                 if (Access is null)
                     Apply(machine, context, command.Span);
                 else
@@ -303,6 +306,7 @@ public sealed class ClientTable
         }
 
         Inspector?.NoteResult(context, command, _results.Open);
+        Observer?.Executed(context, command, _results.Open);
         _results.CloseResult();
     }
 
@@ -321,6 +325,8 @@ public sealed class ClientTable
 
         if (denial is not null)
             Inspector?.NoteDenial(context with { Grant = session.Grant }, command, denial);
+        if (!isAboutRights)
+            Observer?.Denied(context, command);
         _results.OpenResult().Write(Encoding.UTF8.GetBytes(denial ?? ""));
         _results.CloseResult(denial is null ? CommandStatus.Executed : CommandStatus.Denied);
     }

@@ -62,6 +62,8 @@ public sealed partial class ReplicatedState
     /// <summary>The operator's views of this state.</summary>
     internal Inspector Inspector { get; }
 
+    internal IExecutionObserver? Observer { get; set; }
+
     /// <summary>The limits of the last block's epoch.</summary>
     internal ProtocolLimits Limits => _limits;
 
@@ -131,6 +133,7 @@ public sealed partial class ReplicatedState
         _digest = null;
         foreach (var segment in block.Segments)
             _bytesSinceSnapshot += segment.Encoded.Length;
+        _clients.Observer = Observer;
         var results = new SegmentResults[block.Segments.Count];
         var room = (long)ClientTable.MaxLongBytes;
         var context = new CommandContext

@@ -148,7 +148,9 @@ public abstract partial class TypedStateMachine
             _store.Entries.TryGet(key, out var stored);
             var call = stored.ToArray();
             _store.Delete(key);
-            _views.OnTimer(_context, call, Run(call, TryRead(call, isQuery: false), ChangeCause.Timer));
+            var result = Run(call, TryRead(call, isQuery: false), ChangeCause.Timer);
+            _views.OnTimer(_context, call, result);
+            _labels.ReportTimer(call, result);
         }
 
         _clock.NextTimer = due;

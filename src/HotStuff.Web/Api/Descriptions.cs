@@ -18,6 +18,7 @@ namespace HotStuff.Web;
 /// <param name="F">Tolerated faults.</param>
 /// <param name="Quorum">Quorum size.</param>
 /// <param name="Replicas">All replicas, by id.</param>
+/// <param name="Epoch">The epoch that has these replicas.</param>
 internal sealed record ClusterDescription(
     string Chain,
     string Protocol,
@@ -27,7 +28,8 @@ internal sealed record ClusterDescription(
     int N,
     int F,
     int Quorum,
-    IReadOnlyList<ReplicaDescription> Replicas)
+    IReadOnlyList<ReplicaDescription> Replicas,
+    long Epoch)
 {
     public static ClusterDescription Of(IOperatedNode node)
     {
@@ -43,7 +45,8 @@ internal sealed record ClusterDescription(
             committee.MaxFaulty,
             committee.Quorum,
             [.. epoch.Validators.Select(validator =>
-                new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))]);
+                new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))],
+            epoch.Epoch.Number);
     }
 }
 
@@ -63,8 +66,11 @@ internal sealed class NodeDescription
     private readonly bool _isReady;
 
     // Not public, or the JSON generator would describe the types of its parameters.
-    internal NodeDescription(IOperatedNode node, NodeReport report, Readiness readiness) =>
+    internal NodeDescription(IOperatedNode node, NodeReport report, Readiness readiness)
+    {
         (_node, _status, _isReady) = (node, report.Status, readiness.IsReady);
+        Health = ClusterHealthView.Of(ClusterHealth.Of(node, report));
+    }
 
     /// <summary>The replica's id.</summary>
     public int Id => _node.Self.Index;
@@ -135,6 +141,55 @@ internal sealed class NodeDescription
     /// <summary>Nonzero rejection counts since the start, by reason.</summary>
     public IReadOnlyDictionary<string, long> Refusals => _node.Counters.Refusals.ToDictionary(
         refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal);
+
+    /// <summary>The current epoch.</summary>
+    public long Epoch => _node.Configuration.Epoch.Number;
+
+    /// <summary>The epoch's version of the state machine's rules.</summary>
+    public int RulesVersion => _node.Configuration.StateMachineVersion;
+
+    /// <summary>The latest version of the rules that this replica's program has.</summary>
+    public int LatestRulesVersion => _status.RulesVersion ?? RulesVersion;
+
+    /// <summary>The cluster's health, by this replica's own observations.</summary>
+    public ClusterHealthView Health { get; }
+
+    /// <summary>The typed service; null for another state machine.</summary>
+    public ServiceView? Service => _node.Counters.Requests is { } requests ? ServiceView.Of(requests) : null;
+}
+
+/// <summary>The cluster's health, as one replica sees it.</summary>
+/// <param name="Verdict"><c>healthy</c>, <c>degraded</c>, <c>noQuorum</c> or <c>stalled</c>.</param>
+/// <param name="Tolerates">How many more replicas may fail.</param>
+/// <param name="Replicas">The epoch's validators.</param>
+/// <param name="Problem">Why this replica cannot take part, or null.</param>
+internal sealed record ClusterHealthView(string Verdict, int Tolerates, IReadOnlyList<ValidatorView> Replicas, string? Problem)
+{
+    public static ClusterHealthView Of(ClusterHealth health) => new(
+        Names.Of(health.Verdict),
+        health.Tolerates,
+        [.. health.Validators.Select(validator => new ValidatorView(validator.Replica.Index, Names.Of(validator.State)))],
+        health.OwnProblem);
+}
+
+/// <summary>A validator, as one replica sees it.</summary>
+/// <param name="Id">Its permanent id.</param>
+/// <param name="State"><c>working</c>, <c>disconnected</c>, <c>silent</c>, <c>equivocated</c> or <c>notReady</c>.</param>
+internal sealed record ValidatorView(int Id, string State);
+
+/// <summary>A typed service.</summary>
+/// <param name="Name">The class of its state machine.</param>
+/// <param name="Requests">Nonzero counts since the start, by the name of the request and then by outcome.</param>
+internal sealed record ServiceView(string Name, IReadOnlyDictionary<string, Dictionary<string, long>> Requests)
+{
+    public static ServiceView Of(RequestCounters counters) => new(
+        counters.Labels.Service,
+        counters.Labels.Names
+            .Select((name, index) => KeyValuePair.Create(name, RequestCounters.Outcomes
+                .Where(outcome => counters.CountOf(index, outcome) > 0)
+                .ToDictionary(Names.Of, outcome => counters.CountOf(index, outcome), StringComparer.Ordinal)))
+            .Where(request => request.Value.Count > 0)
+            .ToDictionary(StringComparer.Ordinal));
 }
 
 /// <summary>A block: <c>GET /api/v1/blocks</c>.</summary>

@@ -10,14 +10,16 @@ namespace HotStuff.Web;
 /// <summary>Serves the meters <c>HotStuff</c> and <c>System.Runtime</c> in the text format of Prometheus.</summary>
 internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
 {
-    // Slightly above the number of label combinations of any instrument. Series are preallocated, so the default of 2000 would take
-    // megabytes.
+    // Slightly above the number of label combinations of any instrument but those of requests. Series are preallocated, so the
+    // default of 2000 would take megabytes.
     private const int MaxSeries = 64;
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
         .AddView(instrument => metrics.IsOfAnotherNode(instrument) ? MetricStreamConfiguration.Drop
             : instrument is Histogram<double> or Histogram<int> ? null
+            : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
+                ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics.RequestSeries) }
             : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))
         .Build();

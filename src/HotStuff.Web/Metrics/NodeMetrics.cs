@@ -13,6 +13,9 @@ namespace HotStuff.Web;
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {
+    public const string Requests = "hotstuff.requests";
+    public const string RequestTime = "hotstuff.request_time";
+
     private readonly Meter _meter = new(NodeInstruments.MeterName);
     private readonly NodeObserver _observer;
     private readonly KeyValuePair<string, object?> _replica;
@@ -24,9 +27,11 @@ internal sealed class NodeMetrics : IDisposable
     {
         _observer = observer;
         _replica = NodeInstruments.Tag(node.Self);
+        RequestSeries = (node.Counters.Requests?.Labels.Names.Count ?? 0) * RequestCounters.Outcomes.Count;
         ObserveProtocol();
         ObserveHoldings();
         ObserveRefusals(node);
+        ObserveRequests(node.Counters);
         ObserveExpiriesAndDisk(node);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
@@ -39,6 +44,9 @@ internal sealed class NodeMetrics : IDisposable
         Counter("hotstuff.blocks_fetched", "{block}", "Blocks fetched from other replicas", () => node.Counters.BlocksFetched);
         Counter("hotstuff.snapshots_fetched", "{snapshot}", "Snapshots fetched from other replicas", () => node.Counters.SnapshotsFetched);
     }
+
+    /// <summary>The number of series of <see cref="Requests"/>, which the state machine's declarations fix.</summary>
+    public int RequestSeries { get; }
 
     /// <summary>Whether a collector is listening.</summary>
     public bool IsObserved => _answering.Enabled;
@@ -133,6 +141,26 @@ internal sealed class NodeMetrics : IDisposable
                 [new(drops.Peer, _replica, new("source", "peer")), new(drops.Client, _replica, new("source", "client"))],
             "{message}",
             "Incoming messages dropped because a mailbox was full");
+    }
+
+    private void ObserveRequests(NodeCounters counters)
+    {
+        _meter.CreateObservableCounter(
+            Requests,
+            () => ByName((requests, name, label) => RequestCounters.Outcomes.Select(outcome =>
+                new Measurement<long>(requests.CountOf(name, outcome), _replica, label, new("outcome", Names.Of(outcome))))),
+            "{request}",
+            "Commands, queries and timers of a typed service, by name and outcome");
+        _meter.CreateObservableCounter(
+            RequestTime,
+            () => ByName<double>((requests, name, label) => [new(requests.TimeOf(name).TotalSeconds, _replica, label)]),
+            "s",
+            "Time that the state machine spent on requests, by name");
+
+        IEnumerable<Measurement<T>> ByName<T>(Func<RequestCounters, int, KeyValuePair<string, object?>, IEnumerable<Measurement<T>>> read)
+            where T : struct => counters.Requests is { } requests
+            ? requests.Labels.Names.SelectMany((name, index) => read(requests, index, new("name", name)))
+            : [];
     }
 
     private void ObserveExpiriesAndDisk(IOperatedNode node)

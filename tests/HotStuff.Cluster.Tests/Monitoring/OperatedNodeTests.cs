@@ -28,6 +28,16 @@ public sealed class OperatedNodeTests
         Assert.Contains(blocks, block => block.State == BlockState.Committed);
         Assert.All(blocks.Zip(blocks.Skip(1)).Where(pair => pair.Second.State == BlockState.Committed), pair => Assert.Equal(pair.Second.Id, pair.First.Parent));
         Assert.Single(node.Blocks(1));
+
+        await Eventually.Holds(async () => await HealthAsync() == (HealthVerdict.Healthy, 1));
+        await nodes.Nodes[3].StopAsync();
+        await Eventually.Holds(async () => await HealthAsync() == (HealthVerdict.Degraded, 0));
+
+        async Task<(HealthVerdict, int)> HealthAsync()
+        {
+            var health = ClusterHealth.Of(node, await node.ReportAsync(withDigest: false, bound.Token));
+            return (health.Verdict, health.Tolerates);
+        }
     }
 
     [Theory]

@@ -76,6 +76,24 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
+    public void A_peer_is_silent_unless_its_own_connection_carries_its_messages()
+    {
+        var time = new ManualTime();
+        var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
+        Introduce(actor);
+        var peer = new ReplicaId(2);
+        var frame = WireEncoder.Encode(new NextView(peer, Validators.Certify(_block), null));
+        Assert.False(_counters.Peers.IsSilent(peer, peers: 3, time));
+        time.Advance(PeerActivity.MaxSilence(peers: 3) + TimeSpan.FromSeconds(1));
+
+        actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = new(1) } });
+        Assert.True(_counters.Peers.IsSilent(peer, peers: 3, time));
+
+        actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = peer } });
+        Assert.False(_counters.Peers.IsSilent(peer, peers: 3, time));
+    }
+
+    [Fact]
     public void A_bad_signature_is_counted_and_goes_no_further()
     {
         var vote = Validators.Vote(1, _block);

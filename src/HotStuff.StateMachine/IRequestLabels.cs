@@ -1,0 +1,31 @@
+namespace HotStuff.StateMachine;
+
+/// <summary>How a command or query ended.</summary>
+internal enum RequestOutcome
+{
+    Ok,
+    Refused,
+    Denied,
+    Failed,
+    NotUnderstood,
+    TooLate,
+    RequestReused,
+    NoRoom,
+}
+
+/// <summary>Labels a state machine's requests for metrics and traces. The names are fixed, so a client cannot create one.</summary>
+internal interface IRequestLabels
+{
+    /// <summary>The name of the state machine.</summary>
+    string Service { get; }
+
+    IReadOnlyList<string> Names { get; }
+
+    /// <summary>Called with the index of the name and the outcome after each timer, which is no client's request.</summary>
+    Action<int, RequestOutcome>? TimerRan { get; set; }
+
+    /// <summary>The index in <see cref="Names"/>, for any bytes.</summary>
+    int IndexOf(ReadOnlySpan<byte> request);
+
+    RequestOutcome OutcomeOf(ReadOnlySpan<byte> result);
+}
