@@ -13,6 +13,8 @@ const HTTP = BASE + 300;
 const SERVER = 0;
 /** The browser's error messages for an unreachable node. */
 const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET|503/;
+/** A disconnected leader is replaced so quickly that any of these sentences may be the one that stays. */
+const VIEW_CHANGE = /complained; r\d collected|votes of view \d+ in the complaints|has waited .* in view|Commands commit again/;
 
 const browser = await launch();
 const skip = typeof browser === 'string' ? browser : false;
@@ -66,16 +68,17 @@ test('a killed leader: the page names the silent replica and tells the view chan
     const killing = kill(leader);
     const trouble = await says(page, '#caption', /has waited|in the complaints|has fallen silent|complained/, 20_000);
     const toldTrouble = Date.now();
-    const change = await says(page, '#caption', new RegExp(`^r${leader} led .* complained; r\\d collected 3 complaints into a timeout certificate`), 20_000);
+    const change = await says(page, '#caption', VIEW_CHANGE, 20_000);
     const toldChange = Date.now();
     const killed = await killing;
     context.diagnostic(`trouble is told ${toldTrouble - killed} ms after the kill: ${trouble}`);
     context.diagnostic(`the view change ${toldChange - killed} ms after it: ${change}`);
     await says(page, '#state', new RegExp(`r${leader} silent`), 20_000);
+    await says(page, '#health', new RegExp(`Degraded.*\\s+.*r${leader} is not connected`));
     await page.waitForTimeout(2_000);
     await shoot(page, 'live-dark');
     await page.keyboard.press('v');
-    await says(page, '#caption', /complained; r\d collected/, 20_000);
+    await says(page, '#caption', VIEW_CHANGE, 20_000);
     await page.waitForTimeout(1_000);
     await page.keyboard.press('Space');
     await shoot(page, 'live-slowly');
@@ -87,6 +90,7 @@ test('a killed leader: the page names the silent replica and tells the view chan
     up();
     await says(page, '#state', /^live$/, 60_000);
     await says(page, '#facts', /ready/);
+    await says(page, '#verdict', /^Healthy$/, 60_000);
     // A replica joins the management cluster a few seconds after it starts serving.
     await says(page, '#members', /akka\.tcp/, 30_000);
   });

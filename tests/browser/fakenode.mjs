@@ -21,6 +21,16 @@ export class FakeNode {
     this.chain = [{ id: hash('genesis'), parent: hash('genesis'), height: 0, view: 0 }];
     this.clients = new Set();
     this.clock = Date.now();
+    /** Whether the cluster waits for commands, and whether this node is in the management cluster. */
+    this.isIdle = false;
+    this.isMember = true;
+    this.epoch = 0;
+  }
+
+  /** Wakes an idle cluster for the four views that commit one command. */
+  command() {
+    this.clock = Date.now();
+    for (let i = 0; i < 4; i++) this.#playView();
   }
 
   async start() {
@@ -56,12 +66,13 @@ export class FakeNode {
 
   #tick() {
     const now = Date.now();
+    if (this.isIdle) this.clock = Math.max(this.clock, now);
     while (this.clock < now) this.#playView();
-    for (const replica of this.replicas) if (replica.isUp) this.#sendFrame(replica, now);
+    for (const replica of this.replicas) if (replica.isUp && (this.isMember || replica.id === 0)) this.#sendFrame(replica, now);
     if (now - (this.second ?? 0) >= 1000) {
       this.second = now;
       this.#send('node', this.#node());
-      this.#send('blocks', this.#blocks());
+      if (!this.isIdle) this.#send('blocks', this.#blocks());
     }
   }
 
@@ -142,17 +153,25 @@ export class FakeNode {
     this.#send('frame', {
       replica: replica.id, sequence: replica.sequence++, at: now, span: TICK, view: replica.shownView, leader: replica.shownLeader, committed: replica.committed,
       lockedView: replica.locked, highQcView: Math.max(0, replica.shownView - 1), pending: 0, timeouts: replica.timeouts, commands: replica.commands, blocks: replica.blocks,
-      refused: 0, evidence: 0, peers: this.n - 1, paused: replica.isPaused === true, occurrences: kept, omitted: due.length - kept.length,
+      refused: 0, evidence: 0, peers: this.n - 1, paused: replica.isPaused === true, idle: this.isIdle && replica.pending.length === 0, occurrences: kept, omitted: due.length - kept.length,
     });
   }
 
   #node() {
     const replica = this.replicas[0];
+    const spare = this.replicas.filter(({ isUp }) => isUp).length - this.#quorum;
+    const verdict = spare < 0 ? 'noQuorum' : this.replicas.every(({ isUp }) => isUp) ? 'healthy' : 'degraded';
     return {
       id: 0, view: replica.view, leader: replica.leader, height: replica.committed, committed: replica.committed, lockedView: replica.locked, highQcView: replica.view - 1, peers: 3, pending: 0,
       timeouts: replica.timeouts, commands: replica.commands, blocks: replica.blocks, version: '0.1.0', uptimeS: 83, cpuS: 4.2, rssMb: 91, checkpoint: 1000, oldest: 500, evidence: 1, paused: false,
-      ready: true, members: this.replicas.map(({ id, isUp }) => `akka.tcp://ops@127.0.0.1:405${3 + id} | [replica, r${id}] | up | ${isUp ? 'reachable' : 'unreachable'} | 0.1.0`), refusals: { stale: 12, conflictingProposal: 1 },
+      ready: true, members: this.replicas.filter(() => this.isMember).map(({ id, isUp }) => `akka.tcp://ops@127.0.0.1:405${3 + id} | [replica, r${id}] | up | ${isUp ? 'reachable' : 'unreachable'} | 0.1.0`), refusals: { stale: 12, conflictingProposal: 1 },
+      epoch: this.epoch, rulesVersion: 2, latestRulesVersion: 3, service: { name: 'Ledger', requests: { Pay: { ok: 1200, refused: 3, tooLate: 1 } } },
+      health: { verdict, tolerates: Math.max(0, spare), problem: null, replicas: this.replicas.map(({ id, isUp }) => ({ id, state: isUp ? 'working' : 'disconnected' })) },
     };
+  }
+
+  get #quorum() {
+    return this.n - ((this.n - 1) / 3 | 0);
   }
 
   #blocks() {
@@ -172,9 +191,12 @@ export class FakeNode {
     if (pathname === '/api/v1/feed') {
       response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' }).flushHeaders();
       this.clients.add(response);
+      // Like a real node, it sends these before the page can have asked for anything else.
+      this.#send('node', this.#node());
+      this.#send('blocks', this.#blocks());
       response.on('close', () => this.clients.delete(response));
     } else if (pathname === '/api/v1/cluster') {
-      json({ chain: 'fa4ec0ffee'.padEnd(64, '0'), protocol: 'chained', signatures: 'ed25519', leaders: 'round-robin', self: 0, n: this.n, f: (this.n - 1) / 3 | 0, quorum: this.n - ((this.n - 1) / 3 | 0), replicas: this.replicas.map(({ id }) => ({ id, host: '127.0.0.1', ports: {} })) });
+      json({ chain: 'settlement', epoch: this.epoch, protocol: 'chained', signatures: 'ed25519', leaders: 'round-robin', self: 0, n: this.n, f: (this.n - 1) / 3 | 0, quorum: this.#quorum, replicas: this.replicas.map(({ id }) => ({ id, host: '127.0.0.1', ports: {} })) });
     } else if (pathname === '/api/v1/evidence') {
       json([{ culprit: 3, view: 17, kind: 'two votes', text: 'r3 voted for two blocks in view 17' }]);
     } else {

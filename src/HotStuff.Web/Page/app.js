@@ -110,8 +110,7 @@ export class App {
     const { width } = this.metrics;
     const span = POINTS * width;
     this.charts.rate.show(buckets.map(({ commands }) => (1000 * commands) / width), span);
-    // If views passed too quickly to be reported individually, use their average duration.
-    this.charts.views.show(buckets.map(({ views, longest }) => Math.max(longest, views > 0 ? width / views : 0)), span);
+    this.charts.views.show(buckets.map(({ longest }) => longest), span);
     this.charts.timeouts.show(buckets.map(({ timeouts }) => timeouts), span);
   }
 

@@ -27,11 +27,11 @@ export function drawArrows(field, messages, detail) {
 }
 
 function drawArrow(field, message) {
-  const { g, palette, x, y, lane, to } = field;
+  const { g, palette, history, x, y, lane, to } = field;
   const lost = message.heard == null;
-  const start = { x: x(message.at), y: y(message.from) + lane / 2 };
+  const start = { x: x(message.at), y: y(history.rowOf(message.from)) + lane / 2 };
   const heard = lost ? message.at + 0.02 * (to - field.from) : message.heard;
-  const whole = { x: x(heard), y: y(message.to) + lane / 2 };
+  const whole = { x: x(heard), y: y(history.rowOf(message.to)) + lane / 2 };
   // The arrow of a lost message ends halfway.
   const part = Math.min(lost ? 0.5 : 1, heard > message.at ? (to - message.at) / (heard - message.at) : 1);
   const end = { x: start.x + (whole.x - start.x) * part, y: start.y + (whole.y - start.y) * part };

@@ -50,10 +50,17 @@ export class Caption {
     // Summarize normal views if they pass too quickly to read about each.
     if (player.isLive && player.speed === 1) {
       if (views > FAST) return { weight: ROUTINE, text: `${compact(views)} views per second, ${duration(1000 / views)} each, every one with its own leader; ${compact(commands)} commands commit per second.` };
-      if (!sentence || player.head - sentence.at > HOLD) return { weight: ROUTINE, text: RESTING };
+      if (!sentence || player.head - sentence.at > HOLD) return this.#uneventful();
     }
-    return sentence ?? { weight: ROUTINE, text: player.isLive ? RESTING : 'The replicas have not started yet. Press play.' };
+    return sentence ?? (player.isLive ? this.#uneventful() : { weight: ROUTINE, text: 'The replicas have not started yet. Press play.' });
+  }
+
+  #uneventful() {
+    const { history, head } = this.player;
+    const own = history.byId.get(history.cluster.self)?.frames.lastTo(head);
+    return { weight: ROUTINE, text: own?.pending > 0 ? WAITING : RESTING };
   }
 }
 
-const RESTING = 'The cluster is idle: no command is waiting, so no leader proposes and no timer runs. The next command wakes it.';
+const RESTING = 'No command is waiting, so no leader proposes and no timer runs.';
+const WAITING = 'Commands are waiting, but no view has ended lately.';

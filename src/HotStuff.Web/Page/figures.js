@@ -21,13 +21,16 @@ export class Figures {
   constructor(history, metrics, player) {
     Object.assign(this, { history, metrics, player });
     this.connection = player.isLive ? 'connecting' : 'replay';
+    // A live chain has a name, and a simulated one only a hash.
     const { chain, protocol, signatures, leaders, n, f } = history.cluster;
-    setText(byId('what'), `${protocol} · ${n} replicas, up to ${f} may be faulty · quorum ${history.cluster.quorum} · ${signatures} · ${leaders} · chain ${chain.slice(0, 8)}`);
+    setText(byId('what'), `${protocol} · ${n} replicas, up to ${f} may be faulty · quorum ${history.cluster.quorum} · ${signatures} · ${leaders} · chain ${player.isLive ? chain : chain.slice(0, 8)}`);
   }
 
   update() {
     const { head } = this.player;
-    const present = this.history.lanes.filter((lane) => lane.frames.lastTo(head) && !lane.outageAt(head));
+    // Any member of the management cluster can forge the frames of the other replicas.
+    const counts = (lane) => (this.player.isLive ? lane.id === this.history.cluster.self : !lane.outageAt(head));
+    const present = this.history.lanes.filter((lane) => lane.frames.lastTo(head) && counts(lane));
     const ahead = present.map((lane) => lane.viewAt(head)).reduce((best, entry) => (best && best.view >= entry.view ? best : entry), null);
     setText(byId('leader'), ahead ? nameOf(ahead.leader) : '–');
     setText(byId('view'), ahead ? number(ahead.view) : '–');

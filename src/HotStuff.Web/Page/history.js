@@ -6,7 +6,7 @@ const MESSAGES = 30_000;
 const RARE = 400;
 
 /** @typedef {{id: number, name: string}} Member */
-/** @typedef {{chain: string, protocol: string, signatures: string, leaders: string, n: number, f: number, quorum: number, self: ?number, replicas: Member[]}} Cluster */
+/** @typedef {{chain: string, protocol: string, signatures: string, leaders: string, n: number, f: number, quorum: number, self: ?number, epoch?: number, replicas: Member[]}} Cluster */
 /** @typedef {{at: number, view: number, leader: ?number, kind: string, views?: number}} Entry the replica is in this view from `at` onwards; kind `many` stands for several views of which only the count is known */
 /** @typedef {{at: number, from: number, to: number, heard: ?number, kind: string, view: number, text: ?string}} Message a message sent at `at`; `heard` is null if it was lost */
 /** @typedef {{at: number, replica: ?number, kind: string, text: string}} Note */
@@ -24,6 +24,8 @@ class Lane {
     this.frames = new Timeline(FRAMES);
     /** @type {Outage[]} */
     this.outages = [];
+    /** When the replica last reported that it waits for nothing. */
+    this.idleAt = -Infinity;
   }
 
   /**
@@ -107,7 +109,8 @@ export class History {
     const views = before ? Math.max(0, frame.view - before.view) : 0;
     // If many views passed, the frame contains only the newest.
     if (frame.omitted > 0) lane.entries.add({ at: at - frame.span, view: frame.view, leader: null, kind: 'many', views });
-    for (const one of frame.occurrences) this.#addOccurrence(lane, { ...one, at: one.at + shift, replica: frame.replica });
+    for (const one of frame.occurrences) this.#addOccurrence(lane, { ...one, at: one.at + shift, replica: frame.replica, idleAt: lane.idleAt });
+    if (frame.idle) lane.idleAt = at;
     // If the occurrence that entered the latest view was omitted, take the view from the frame itself.
     if (lane.entries.newest?.view !== frame.view) lane.entries.add({ at, view: frame.view, leader: frame.leader, kind: 'entered' });
     const kept = { ...frame, at, views, occurrences: frame.occurrences.length };
@@ -157,6 +160,11 @@ export class History {
       lane.falls(last.at, 'silent');
       this.addNote({ at: last.at, replica: lane.id, kind: 'silence', text: `${lane.name} has fallen silent.` });
     }
+  }
+
+  /** A replica's row in the timeline. Ids have gaps once a replica has left. @param {number} id */
+  rowOf(id) {
+    return this.lanes.indexOf(this.byId.get(id));
   }
 
   /** All occurrences in chronological order, for stepping through them. */

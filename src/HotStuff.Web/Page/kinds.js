@@ -13,6 +13,7 @@ import { inPhase, many, nameOf, short } from './words.js';
  * @property {?number} height
  * @property {number} count
  * @property {?string} phase
+ * @property {number} idleAt when the replica was last known to be idle before this occurrence
  */
 
 /**

@@ -1,5 +1,6 @@
 import { drawArrows } from './arrows.js';
 import { drawBands, drawChanges, drawOutage, nameOutage } from './bands.js';
+import { drawLens, Lens, scaleOf } from './lens.js';
 import { drawMarks, drawSelection } from './marks.js';
 import { duration } from './words.js';
 
@@ -22,6 +23,7 @@ const REACH = 11;
  * @property {number} height of the canvas
  * @property {number} from the earliest visible time
  * @property {number} to the latest visible time, which is the playhead
+ * @property {?import('./lens.js').Range} lens the magnified time, if any
  * @property {(at: number) => number} x converts a time to its x
  * @property {(lane: number) => number} y returns the top edge of a lane
  * @property {number} lane the height of a lane
@@ -43,6 +45,9 @@ export class Lanes {
     this.narration = narration;
     this.palette = palette;
     this.drawn = [];
+    this.lens = new Lens();
+    // A simulated run is played slowly instead.
+    if (player.isLive) history.listen(this.lens);
     this.lane = Math.min(TALLEST, Math.max(LEAST, Math.floor(ROOM / history.lanes.length)));
     canvas.style.height = `${STRIP + this.lane * history.lanes.length + AXIS}px`;
     this.width = 0;
@@ -106,7 +111,7 @@ export class Lanes {
     const left = this.width < 560 ? 34 : 86;
     const right = this.width - (this.width < 560 ? 10 : 26);
     const from = head - span;
-    const scale = (right - left) / span;
+    const lens = this.lens.within(from, head);
     return {
       g: this.canvas.getContext('2d'),
       palette: this.palette,
@@ -117,7 +122,8 @@ export class Lanes {
       height: STRIP + this.lane * this.history.lanes.length + AXIS,
       from,
       to: head,
-      x: (at) => left + (at - from) * scale,
+      lens,
+      x: scaleOf({ from, to: head }, lens, left, right),
       y: (lane) => STRIP + lane * this.lane,
       lane: this.lane,
     };
@@ -125,8 +131,9 @@ export class Lanes {
 
   /** Pixels per occurrence in the busiest lane. This determines the level of detail. */
   #detail(field) {
-    const most = Math.max(1, ...this.history.lanes.map(({ occurrences }) => occurrences.countTo(field.to) - occurrences.countTo(field.from)));
-    return (field.right - field.left) / most;
+    const { from, to } = field.lens ?? field;
+    const most = Math.max(1, ...this.history.lanes.map(({ occurrences }) => occurrences.countTo(to) - occurrences.countTo(from)));
+    return (field.x(to) - field.x(from)) / most;
   }
 
   #eachOutage(field, draw) {
@@ -170,8 +177,10 @@ export class Lanes {
     }
   }
 
-  #drawAxis({ g, palette, left, right, from, to, x, y, history }) {
-    const step = niceStep((to - from) / Math.max(2, (right - left) / 110));
+  #drawAxis(field) {
+    const { g, palette, left, right, from, to, lens, x, y, history } = field;
+    const unmagnified = right - left - (lens ? x(lens.to) - x(lens.from) : 0);
+    const step = niceStep((to - from) / Math.max(2, unmagnified / 110));
     const base = y(history.lanes.length);
     g.fillStyle = palette.quiet;
     g.strokeStyle = palette.line;
@@ -190,6 +199,7 @@ export class Lanes {
       g.stroke();
       g.fillText(tick < 0 ? `-${duration(-tick * step)}` : duration(tick * step), at, base + 7);
     }
+    if (lens) drawLens(field);
     g.strokeStyle = palette.accent;
     g.lineWidth = 1.5;
     g.beginPath();
@@ -219,7 +229,7 @@ export class Lanes {
       g.fillText(one.name, narrow ? 6 : 10, roomy ? top + lane / 2 - 9 : top + lane / 2);
       if (!roomy) return;
       g.font = '11px system-ui, sans-serif';
-      g.fillText(outage ? outage.kind : entry ? `${leads ? 'leads' : 'view'} ${entry.view}` : 'not heard', 10, top + lane / 2 + 9, 64);
+      g.fillText(outage ? outage.kind : entry ? `${leads ? 'leads' : 'view'} ${entry.view}` : 'no reports', 10, top + lane / 2 + 9, 64);
     });
   }
 }

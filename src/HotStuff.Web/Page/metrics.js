@@ -19,12 +19,12 @@ export class Metrics {
   }
 
   /** @param {import('./kinds.js').Occurrence} o */
-  occurrence({ kind, view, at }) {
+  occurrence({ kind, view, at, idleAt }) {
+    if (kind === 'timedOut' && view === this.view.number) this.view.failedFrom ??= Math.max(this.view.since, idleAt);
     if ((kind !== 'entered' && kind !== 'viewChanged' && kind !== 'started') || view <= this.view.number) return;
-    if (view === this.view.number + 1) {
-      const bucket = this.#bucket(at);
-      bucket.longest = Math.max(bucket.longest, at - this.view.since);
-    }
+    // Idle time is not part of a view's duration. Frames tell its end only roughly, which is good enough only for a view that timed out.
+    const from = this.view.failedFrom ?? (idleAt > this.view.since ? null : this.view.since);
+    if (view === this.view.number + 1 && from !== null) this.#measure(at, at - from);
     this.view = { number: view, since: at };
   }
 
@@ -39,6 +39,8 @@ export class Metrics {
     bucket.commands.set(frame.replica, (bucket.commands.get(frame.replica) ?? 0) + since('commands'));
     bucket.views.set(frame.replica, (bucket.views.get(frame.replica) ?? 0) + frame.views);
     bucket.timeouts += since('timeouts');
+    // If views passed too quickly to be reported individually, use their average duration.
+    if (frame.omitted > 0 && frame.views > 0) this.#measure(frame.at, frame.span / frame.views);
   }
 
   /**
@@ -69,6 +71,11 @@ export class Metrics {
     const whole = this.upTo(at - this.width, over);
     const seconds = (over * this.width) / 1000;
     return { commands: total(whole, 'commands') / seconds, views: total(whole, 'views') / seconds };
+  }
+
+  #measure(at, duration) {
+    const bucket = this.#bucket(at);
+    bucket.longest = Math.max(bucket.longest, duration);
   }
 
   #bucket(at) {

@@ -3,8 +3,6 @@ import { duration, inPhase, list, many, nameOf, short } from './words.js';
 
 const SENTENCES = 2_000;
 const VIEWS = 500;
-/** A view that lasted longer than this many milliseconds started while the cluster was idle, so its timers did not run all the time. */
-const RESTED = 30_000;
 
 /** The importance of a sentence: a normal view, a notable event, a failure or recovery, and the summary of a view change. */
 export const ROUTINE = 0;
@@ -113,6 +111,8 @@ export class Narration {
   #timeOut(view, o) {
     if (view.timedOut !== undefined) return;
     view.timedOut = o.at;
+    // The view's timer did not run while the replica was idle.
+    if (o.idleAt > (view.since ?? -Infinity)) view.since = o.idleAt;
     this.changes.add({ at: o.at, from: view.since ?? o.at, to: Infinity, view: view.number, next: view.number + 1 });
     const waited = waitedFor(view, o.at) ?? 'too long';
     this.#say(o.at, TROUBLE, `${nameOf(o.replica)} has waited ${waited} in view ${view.number}: ${this.#suspicion(view)}. It stops voting, and complains to the next leader.`);
@@ -200,7 +200,7 @@ export class Narration {
   }
 }
 
-/** The duration of a view so far, as text; null if its start is unknown or the cluster was idle. */
+/** The duration of a view so far, as text; null if its start is unknown. */
 function waitedFor({ since }, at) {
-  return since === undefined || at - since > RESTED ? null : duration(at - since);
+  return since === undefined ? null : duration(at - since);
 }

@@ -1,5 +1,6 @@
 import { byId, element, setText } from './element.js';
-import { duration, nameOf, number } from './words.js';
+import { CONDITIONS } from './health.js';
+import { duration, list, nameOf, number } from './words.js';
 
 const MOST_EVENTS = 30;
 
@@ -13,11 +14,15 @@ export class Tables {
   constructor(history, narration, player) {
     Object.assign(this, { history, narration, player });
     this.shown = new Map();
+    /** The serving node's current status; null in a simulated run, and while the node does not answer. */
+    this.node = null;
   }
 
   update() {
     const { head } = this.player;
-    this.#fill('replicas', this.history.lanes.map((lane) => replicaRow(lane, head)));
+    const verified = (lane) => (this.player.isLive ? [conditionOf(this.node, lane.id)] : []);
+    this.#fill('replicas', this.history.lanes.map((lane) => [lane.name, ...verified(lane), ...reportOf(lane, head)]));
+    setText(byId('unreported'), this.node ? whyUnreported(this.node, this.history) : '');
     const { items } = this.narration.sentences;
     const last = this.narration.sentences.countTo(head);
     const told = items.slice(Math.max(0, last - MOST_EVENTS), last).reverse();
@@ -33,6 +38,8 @@ export class Tables {
 
   /** @param {object} node */
   showNode(node) {
+    this.node = node;
+    this.#showService(node.service);
     this.#keep('members', node.members ?? [], (member) => element('li', {}, member));
     const refusals = Object.entries(node.refusals ?? {}).filter(([, count]) => count > 0);
     byId('no-refusals').hidden = refusals.length > 0;
@@ -56,6 +63,19 @@ export class Tables {
     setText(byId('node-name'), nameOf(Number(String(node.id).replace(/^r/, ''))));
   }
 
+  #showService(service) {
+    byId('service').hidden = !service;
+    if (!service) return;
+    setText(byId('service-name'), service.name);
+    const requests = Object.entries(service.requests);
+    byId('no-requests').hidden = requests.length > 0;
+    this.#fill('requests', requests.map(([name, { ok = 0, refused = 0, denied = 0, failed = 0, ...others }]) => [
+      name,
+      ...[ok, refused, denied, failed].map(number),
+      Object.entries(others).map(([outcome, count]) => `${number(count)} ${outcome}`).join(', '),
+    ]));
+  }
+
   #fill(id, rows) {
     this.#keep(id, rows, ([first, ...rest]) => element('tr', {}, element('th', { scope: 'row' }, String(first ?? '')), ...rest.map((cell) => element('td', {}, String(cell ?? '')))));
   }
@@ -76,13 +96,26 @@ function timeOfDay(at) {
   return `${two(time.getHours())}:${two(time.getMinutes())}:${two(time.getSeconds())}.${Math.floor(time.getMilliseconds() / 100)}`;
 }
 
-function replicaRow(lane, at) {
+function conditionOf(node, id) {
+  if (!node) return 'unknown';
+  const validator = node.health.replicas.find((replica) => replica.id === id);
+  return validator ? CONDITIONS[validator.state][0] : 'does not vote';
+}
+
+/** Explains why replicas that work have empty rows. */
+function whyUnreported(node, history) {
+  const names = node.health.replicas.filter(({ id, state }) => state === 'working' && id !== node.id && !history.byId.get(id)?.frames.newest).map(({ id }) => nameOf(id));
+  if (names.length === 0) return '';
+  const cause = node.members.length === 0 ? `${nameOf(node.id)} is not in a management cluster (setting hotstuff.ops.enabled)` : `they arrive only from members of the management cluster of ${nameOf(node.id)}`;
+  return `There are no reports from ${list(names)}, because ${cause}. Consensus and the health verdict do not need them.`;
+}
+
+function reportOf(lane, at) {
   const frame = lane.frames.lastTo(at);
-  if (!frame) return [lane.name, 'not heard yet', '', '', '', '', '', ''];
+  if (!frame) return ['no reports', '', '', '', '', '', ''];
   const outage = lane.outageAt(at);
   const { view, leader } = lane.viewAt(at) ?? frame;
   return [
-    lane.name,
     outage ? outage.kind : leader === lane.id ? 'leads' : 'follows',
     number(view),
     nameOf(leader),
