@@ -23,7 +23,7 @@ public sealed class AuctionsWebTests : IDisposable
     public async Task The_service_answers_refuses_streams_its_changes_stops_and_is_inspected_and_rehearsed()
     {
         (await HotStuffProcess.RunAsync("keygen", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}", "--out", _folder.Path)).Succeeded();
-        using var service = new SampleProcess("dotnet", _folder.Path, Program, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key");
+        using var service = new SampleProcess("dotnet", _folder.Path, Program, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", "--HotStuff:ArchiveDirectory=archive");
         _client.BaseAddress = new Uri((await service.LineWithAsync("Now listening on: ")).Split(' ')[^1]);
         var vase = new { item = "vase", leastCents = 100, seconds = 1 };
 
@@ -63,6 +63,9 @@ public sealed class AuctionsWebTests : IDisposable
 
         string[] chain = ["--data", _folder.File("data"), "--genesis", _folder.File("genesis.json")];
         Assert.Contains("the same results and states", (await HotStuffProcess.RunAsync(["rehearse", Program, Program, .. chain])).Succeeded(), StringComparison.Ordinal);
+        var commands = _folder.File("commands.jsonl");
+        (await HotStuffProcess.RunAsync("audit", _folder.File("archive"), "--genesis", chain[^1], "--program", Program, "--export", commands)).Succeeded();
+        Assert.Contains(await File.ReadAllLinesAsync(commands), line => JsonNode.Parse(line)!["code"]?.ToString() == "NoSuchLot");
         var counter = Path.Combine(Checkout.OutputOf("samples/Counter"), "Counter.dll");
         Assert.Matches(
             """^hotstuff: block \d+, command \d, OpenLot\{"item":"vase",.*, the new result is NotUnderstood$""",

@@ -7,8 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
-internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs, CommandExport? export)
-    : IHistoryConsumer
+internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs) : IHistoryConsumer
 {
     private const int PieceBytes = 256 * 1024;
 
@@ -24,11 +23,9 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
     public void Committed(Block block)
     {
         OfflineState.RequireVersion(epochs.Chain.Find(block.Epoch)!, machine);
-        export?.Block = block;
         try
         {
-            var results = state.Execute(block);
-            export?.AddDenied(results);
+            state.Execute(block);
             if (state.IsSnapshotDue)
                 _snapshots[block.Height] = DigestOfSnapshot(block);
         }

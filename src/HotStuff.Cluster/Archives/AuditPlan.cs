@@ -33,12 +33,12 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     {
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
-        using var export = file is null ? null : new CommandExport(file.Stream, machine);
-        var observed = export is null ? machine : ObservedMachine.Of(machine, export);
-        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, observed);
+        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, machine);
         var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
-        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, observed);
-        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, export));
+        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
+        using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
+        state.Observer = export;
+        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs));
         file?.Complete();
         return report;
     }

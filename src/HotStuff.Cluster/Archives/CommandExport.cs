@@ -1,75 +1,56 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Writes the executed and the denied commands of an audit as JSON Lines (docs/audit.md, "Export the commands").</summary>
-internal sealed class CommandExport(Stream destination, IStateMachine machine) : ICommandObserver, IDisposable
+internal sealed class CommandExport(Stream destination, ReplicatedState state, IStateMachine machine) : IExecutionObserver, IDisposable
 {
     private readonly ArrayBufferWriter<byte> _line = new();
-    private readonly Utf8JsonWriter _json = new(Stream.Null);
+    private readonly Utf8JsonWriter _json = new(Stream.Null, new() { Encoder = Shown.Compact.Encoder, MaxDepth = Shown.MaxDepth });
 
-    /// <summary>The block that is being executed. Commands are not exported while it is null.</summary>
-    public Block? Block { get; set; }
-
-    public void Starting(in CommandContext context, ReadOnlySpan<byte> command)
+    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
     {
-    }
-
-    public void Applied(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
-    {
-        if (Block is null)
-            return;
-        Begin(context.Position, context.Client, command);
-        _json.WriteString("caller", context.Grant?.Name);
-        _json.WriteString("owner", context.Grant?.Owner);
+        BeginLine(context, command, state.Inspector.Machine.RefusalIn(result));
         _json.WriteString("result", Explanations.OfResult(machine, command, result));
         _json.WriteBase64String("resultBytes", result);
-        End();
+        EndLine();
     }
 
-    /// <summary>Adds the commands of the block that lacked rights, and so never reached the state machine.</summary>
-    public void AddDenied(IReadOnlyList<SegmentResults> results)
-    {
-        var position = 0;
-        foreach (var (segment, ofSegment) in Block!.Segments.Zip(results))
-        {
-            var outcomes = ofSegment.GetEnumerator();
-            foreach (var command in segment)
-            {
-                if (outcomes.MoveNext() && outcomes.Current.Status == CommandStatus.Denied)
-                {
-                    Begin(position, segment.Client, command.Span);
-                    _json.WriteString("denied", Encoding.UTF8.GetString(outcomes.Current.Result.Span));
-                    End();
-                }
+    public void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason) => ChangedRights(context, command, reason);
 
-                position++;
-            }
-        }
+    public void ChangedRights(in CommandContext context, ReadOnlySpan<byte> command, string? denial)
+    {
+        BeginLine(context, command, denial is null ? null : RefusalReason.Denied(denial));
+        EndLine();
     }
 
     public void Dispose() => _json.Dispose();
 
-    private void Begin(int position, ClientId session, ReadOnlySpan<byte> command)
+    private void BeginLine(in CommandContext context, ReadOnlySpan<byte> command, RefusalReason? refusal)
     {
+        var (name, arguments) = state.Inspector.Decode(command);
         _line.ResetWrittenCount();
         _json.Reset(_line);
         _json.WriteStartObject();
-        _json.WriteNumber("epoch", Block!.Epoch.Number);
-        _json.WriteNumber("height", Block.Height.Number);
-        _json.WriteNumber("position", position);
-        if (Block.Time is { } time)
-            _json.WriteString("time", time.UtcDateTime);
-        _json.WriteString("session", $"{session.Value:x32}");
-        _json.WriteString("command", Explanations.OfCommand(machine, command));
+        _json.WriteNumber("epoch", state.Last!.Epoch.Number);
+        _json.WriteNumber("height", context.Height.Number);
+        _json.WriteNumber("position", context.Position);
+        _json.WriteString("time", Shown.Time(context.Time));
+        _json.WriteString("session", $"{context.Client.Value:x32}");
+        _json.WriteString("caller", context.Grant?.Name);
+        _json.WriteString("authority", context.Grant?.Owner);
+        _json.WriteString("name", name);
+        _json.WritePropertyName("command");
+        JsonSerializer.Serialize(_json, arguments, Shown.Compact);
         _json.WriteBase64String("commandBytes", command);
+        _json.WriteString("outcome", refusal?.Outcome ?? "ok");
+        _json.WriteString("code", refusal?.Code);
+        _json.WriteString("detail", refusal?.Detail);
     }
 
-    private void End()
+    private void EndLine()
     {
         _json.WriteEndObject();
         _json.Flush();

@@ -27,7 +27,13 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, epoch.Identities, options.TimeProvider, options.Runtime);
+    private readonly ReplicaDialer _dialer = new(
+        options.Tls,
+        options.Genesis,
+        epoch.Committee.Contains(replica.Replica) ? epoch.Identities : epoch.ObserverIdentities!,
+        options.TimeProvider,
+        options.Runtime);
+
     private (Stream Stream, PipeReader Reader)? _open;
 
     public ReplicaId Replica => replica.Replica;

@@ -28,7 +28,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     private readonly RecordFile _file = new(destination, "the backup", Backup.FileType);
     private readonly HistoryProofs _proofs = new(options.Genesis);
 
-    /// <summary>The only replica to read from; null for all validators.</summary>
+    /// <summary>The only validator or observer to read from; null for all validators.</summary>
     public ReplicaId? From { get; init; }
 
     /// <summary>Whether to continue if no quorum confirms how far the chain is.</summary>
@@ -133,7 +133,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     {
         var epoch = status.Configuration;
         var replicas = From is { } only
-            ? [epoch.Find(only) ?? throw new BackupSourceException($"{only} is not a replica of epoch {epoch.Epoch.Number}", isFinal: true)]
+            ? [epoch.FindNode(only) ?? throw new BackupSourceException($"epoch {epoch.Epoch.Number} has no {only}", isFinal: true)]
             : epoch.Validators.Where((_, position) => status.Replicas[position] is not null);
         return [.. replicas.Select(replica => new BackupConnection(options, epoch, replica, key))];
     }

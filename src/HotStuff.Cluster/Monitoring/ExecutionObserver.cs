@@ -18,12 +18,14 @@ internal sealed class ExecutionObserver(RequestCounters? counters, ClientTraces?
         counters?.Labels.TimerRan = (name, outcome) => counters.Add(name, outcome, TimeSpan.Zero);
     }
 
-    public void Begin(long sequence) => (_sequence, _began) = (sequence, time.GetTimestamp());
+    public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command) =>
+        (_sequence, _began) = (sequence, time.GetTimestamp());
 
     public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
         End(context, command, counters?.Labels.OutcomeOf(result) ?? RequestOutcome.Ok);
 
-    public void Denied(in CommandContext context, ReadOnlySpan<byte> command) => End(context, command, RequestOutcome.Denied);
+    public void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason) =>
+        End(context, command, RequestOutcome.Denied);
 
     private void End(in CommandContext context, ReadOnlySpan<byte> command, RequestOutcome outcome)
     {

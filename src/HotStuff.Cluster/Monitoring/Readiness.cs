@@ -1,4 +1,5 @@
 using System.Globalization;
+using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
@@ -45,6 +46,8 @@ internal sealed record Readiness(FormattableString? Problem)
             return $"{status.PeersProven} peers have proven who they are, {needed} are needed";
         if (protocol.IsRemembering)
             return $"it asks the others what it signed before, and votes for nothing until they have answered";
+        if (protocol.Floor >= Salvage.FirstView)
+            return $"it was restored with the whole chain, and waits for the owners to approve a salvage";
         if (protocol.Floor is { } floor)
             return $"it has forgotten votes, and votes again when there is a certificate above view {floor.Number}";
         if (protocol.ClockDifference is { } others && others > TimeSpan.Zero)

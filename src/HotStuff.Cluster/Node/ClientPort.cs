@@ -48,8 +48,10 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Traces = actors.ClientTraces,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,
+            // An observer's key reads only from that observer, so that it cannot exceed the observers' share of a validator.
             Backups = new BackupReaders(
-                () => settings.BackupKeys.Concat(epochs.Current.Validators.Select(validator => validator.IdentityKey)), actors.Backups),
+                () => settings.BackupKeys.Concat(epochs.Current.Validators.Append(epochs.Self).Select(node => node.IdentityKey)),
+                actors.Backups),
             Warn = text => opened.System.Log.Warning("{0}", text),
             Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, propose) { Largest = () => epochs.Known.Largest },
         };

@@ -28,11 +28,11 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     {
         using var lines = new StreamWriter(TranscriptFile);
         var transcript = new Transcript(lines, machine);
-        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, transcript.Machine);
+        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine);
         try
         {
             offline.RestoreOldest();
-            transcript.Begin(offline.State.Height);
+            transcript.Begin(offline.State);
             offline.ExecuteAll();
             transcript.End(offline.State.Height, offline.State.Digest());
         }

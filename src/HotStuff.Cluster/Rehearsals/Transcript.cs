@@ -7,26 +7,14 @@ namespace HotStuff.Cluster;
 /// A text that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the
 /// command, the result, the result's digest, the first changed entries, and the digest of all changes.
 /// </summary>
-internal sealed class Transcript : ICommandObserver
+internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExecutionObserver
 {
     private const string Start = "start";
     private const string Finish = "end";
     private const string Failure = "failure";
 
-    private readonly TextWriter _lines;
-    private readonly IStateMachine _machine;
     private EntryDifference? _difference;
     private string _running = "the start\tthe snapshot";
-
-    public Transcript(TextWriter lines, IStateMachine machine)
-    {
-        _lines = lines;
-        _machine = machine;
-        Machine = ObservedMachine.Of(machine, this);
-    }
-
-    /// <summary>A wrapper that runs the state machine and writes the transcript lines.</summary>
-    public IStateMachine Machine { get; }
 
     /// <summary>Compares two transcripts. The verdict is one line.</summary>
     public static (bool IsSame, string Verdict) Compare(IEnumerable<string> oldLines, IEnumerable<string> newLines)
@@ -70,29 +58,31 @@ internal sealed class Transcript : ICommandObserver
                 : $"the old program wrote {old}, and the new one wrote {next}";
     }
 
-    public void Begin(Height height)
+    /// <summary>Records the commands that a state of the machine executes from now on.</summary>
+    public void Begin(ReplicatedState state)
     {
-        _difference = _machine is IStoredMachine stored ? new EntryDifference(stored.Store) : null;
-        _lines.WriteLine($"{Start}\t{height.Number}");
+        state.Observer = this;
+        _difference = machine is IStoredMachine stored ? new EntryDifference(stored.Store) : null;
+        lines.WriteLine($"{Start}\t{state.Height.Number}");
     }
 
-    public void End(Height height, Digest state) => _lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
+    public void End(Height height, Digest state) => lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
 
     public void Fail(Exception exception) =>
-        _lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
+        lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
 
-    public void Starting(in CommandContext context, ReadOnlySpan<byte> command)
+    public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command)
     {
-        _running = $"block {context.Height.Number}, command {context.Position}\t{Explanations.OfCommand(_machine, command)}";
-        if (context.Version > _machine.LatestVersion)
+        _running = $"block {context.Height.Number}, command {context.Position}\t{Explanations.OfCommand(machine, command)}";
+        if (context.Version > machine.LatestVersion)
             throw new NotSupportedException(
-                $"it supports rules up to version {_machine.LatestVersion}, but the block uses version {context.Version}");
+                $"it supports rules up to version {machine.LatestVersion}, but the block uses version {context.Version}");
     }
 
-    public void Applied(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
+    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
     {
-        var (rows, changes) = _difference?.Take(showsOwn: _machine is not IExplainedMachine) ?? default;
-        var answer = Explanations.OfResult(_machine, command, result);
-        _lines.WriteLine($"{_running}\t{answer}\t{Digest.Of(result)}\t{rows}\t{changes}");
+        var (rows, changes) = _difference?.Take(showsOwn: machine is not IExplainedMachine) ?? default;
+        var answer = Explanations.OfResult(machine, command, result);
+        lines.WriteLine($"{_running}\t{answer}\t{Digest.Of(result)}\t{rows}\t{changes}");
     }
 }

@@ -77,8 +77,12 @@ internal sealed class CommittedChain(NodeWorld world)
         {
             using var lines = new StringWriter();
             var transcript = new Transcript(lines, machine);
-            transcript.Begin(Height.Genesis);
-            var state = Replay(transcript.Machine).Last();
+            using var states = Replay(machine).GetEnumerator();
+            states.MoveNext();
+            var state = states.Current;
+            transcript.Begin(state);
+            while (states.MoveNext())
+                state = states.Current;
             transcript.End(state.Height, state.Digest());
             return lines.ToString().Split(lines.NewLine);
         }

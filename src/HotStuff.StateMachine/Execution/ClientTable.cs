@@ -272,7 +272,7 @@ public sealed class ClientTable
             {
                 if (run.Count == 0)
                     run = new Run(sequence, 0, _results.Length, 0);
-                Observer?.Begin(sequence);
+                Observer?.Begin(context, sequence, command.Span);
                 if (Access is null)
                     Apply(machine, context, command.Span);
                 else
@@ -323,10 +323,13 @@ public sealed class ClientTable
             return;
         }
 
+        var caller = context with { Grant = session.Grant };
         if (denial is not null)
-            Inspector?.NoteDenial(context with { Grant = session.Grant }, command, denial);
-        if (!isAboutRights)
-            Observer?.Denied(context, command);
+            Inspector?.NoteDenial(caller, command, denial);
+        if (isAboutRights)
+            Observer?.ChangedRights(caller, command, denial);
+        else
+            Observer?.Denied(caller, command, denial!);
         _results.OpenResult().Write(Encoding.UTF8.GetBytes(denial ?? ""));
         _results.CloseResult(denial is null ? CommandStatus.Executed : CommandStatus.Denied);
     }

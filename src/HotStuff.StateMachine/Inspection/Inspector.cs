@@ -48,6 +48,10 @@ internal sealed class Inspector
             Describe);
     }
 
+    /// <summary>The name and arguments of a client's command.</summary>
+    public (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) =>
+        _hasAuthorities && RightsCommand.Is(command) ? DecodeRights(RightsCommand.ContentOf(command)) : Machine.Decode(command);
+
     /// <summary>Lists the commands of a block, in order.</summary>
     public Listing Commands(Block block, Paging paging) => paging.Take(
         CommandsAfter(block, paging.Number ?? -1),
@@ -121,9 +125,7 @@ internal sealed class Inspector
 
     private JsonObject WithCommand(JsonObject item, Excerpt command, bool isEpochChange)
     {
-        var (name, arguments) = isEpochChange ? ("epoch-change", Shown.Json(command.Bytes))
-            : _hasAuthorities && RightsCommand.Is(command.Bytes) ? DecodeRights(RightsCommand.ContentOf(command.Bytes))
-            : Machine.Decode(command.Bytes);
+        var (name, arguments) = isEpochChange ? ("epoch-change", Shown.Json(command.Bytes)) : Decode(command.Bytes);
         item["name"] = name;
         item["command"] = arguments;
         return Shown.Marked(item, command);
