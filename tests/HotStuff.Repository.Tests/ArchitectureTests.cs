@@ -147,7 +147,8 @@ public class ArchitectureTests
     [Fact]
     public void A_replica_is_a_client_of_the_others_in_few_places()
     {
-        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "PeerDiscovery.cs", "WarmUp.cs"];
+        // The last two run in hotstuff backup, and not in a replica.
+        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "PeerDiscovery.cs", "WarmUp.cs", "BackupConnection.cs", "BackupWriter.cs"];
         var users = SourceFiles("src/HotStuff.Cluster")
             .Where(file => File.ReadAllText(file) is var text && (text.Contains("HotStuffClient", StringComparison.Ordinal) || text.Contains("ClientOptions ", StringComparison.Ordinal)))
             .Select(file => Path.GetFileName(file));

@@ -81,7 +81,7 @@ internal sealed class ArchiveAppender : IDisposable
     {
         try
         {
-            return records.TryRead(offset) is { Kind: > 0 and < RecordKind.End } record ? record : null;
+            return records.TryRead(offset) is { Kind: >= RecordKind.Handover and < RecordKind.End } record ? record : null;
         }
         catch (StoreException)
         {

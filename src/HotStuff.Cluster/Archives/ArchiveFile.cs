@@ -21,9 +21,9 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
 
     /// <summary>The files of one directory, by height.</summary>
     public static List<ArchiveFile> In(string directory) =>
-        [.. Directory.EnumerateFiles(directory).Select(TryParse).OfType<ArchiveFile>().OrderBy(file => file.First).ThenBy(file => file.IsOpen)];
+        [.. Directory.EnumerateFiles(directory).Select(TryParse).OfType<ArchiveFile>().OrderBy(file => (file.First, file.IsOpen))];
 
-    /// <summary>An archive's directory, followed by the subdirectories in which it continues after the chain has abandoned blocks.</summary>
+    /// <summary>An archive's directory, then the subdirectories in which it continues after the chain has abandoned blocks.</summary>
     public static List<string> BranchesOf(string archive) =>
         [archive, .. Enumerable.Range(1, int.MaxValue).Select(number => Branch(archive, number)).TakeWhile(Directory.Exists)];
 

@@ -121,7 +121,8 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         for (var count = _unproven.Count - 1; count > 0; count--)
         {
             var certificate = _unproven[count].Block.Justify;
-            if (HistoryProofs.CommittedBy(certificate, _unproven[..count].Select(entry => entry.Block), proofs.Epochs.Chain) is not { } block)
+            var branch = _unproven.Take(count).Select(entry => entry.Block);
+            if (HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not { } block)
                 continue;
             Prove(proofs.IsValid(certificate) ? block.Height : throw FirstAltered()!, block.Id);
             return;

@@ -70,7 +70,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         }
     }
 
-    /// <summary>Whether a salvage or a restore has dropped archived blocks. Both begin an epoch, which shows it at a lower height.</summary>
+    /// <summary>Whether a salvage or a restore has dropped archived blocks. Both begin an epoch, which shows that early.</summary>
     private bool IsAbandoned(Height committed) => Files.Last is { } last
         && store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored
         && (stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch);

@@ -31,8 +31,8 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
         }
         catch (Exception problem) when (problem is not (StoreException or IOException))
         {
-            throw new StoreException(
-                $"the program fails in block {block.Height.Number}: {PlainText.Of($"{problem.GetType().Name}: {problem.Message}")}", problem);
+            var reason = PlainText.Of($"{problem.GetType().Name}: {problem.Message}");
+            throw new StoreException($"the program fails in block {block.Height.Number}: {reason}", problem);
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     {
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
-        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, machine);
+        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, machine, onlyCommitted: true);
         var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
         var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);

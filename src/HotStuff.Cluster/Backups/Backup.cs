@@ -40,6 +40,8 @@ internal sealed class Backup
         var committed = ReadBlocks(Checkpoint?.Statement.Block ?? Block.Genesis(genesis.ChainId).Id);
         Snapshot = manifest is null ? null : new BackupSnapshot(_file, _next.Offset, manifest, genesis.ChainId, _proofs.Epochs);
         Committed = committed ?? Snapshot?.ReadRoot() ?? Block.Genesis(genesis.ChainId);
+        Head = Enumerable.Range(0, _blocks.Count).Select(ReadBlock).TakeWhile(block => block.Height > Committed.Height)
+            .FirstOrDefault(block => !block.IsEmpty) ?? Committed;
     }
 
     public EpochChain Epochs => _proofs.Epochs.Chain;
@@ -55,6 +57,12 @@ internal sealed class Backup
     /// <summary>The newest block that is proven to be committed. The later ones are only certified.</summary>
     public Block Committed { get; }
 
+    /// <summary>
+    /// The last block whose commands a restore of the whole chain keeps. It may be only certified, although it was acknowledged: replicas
+    /// forget the certificate of an idle chain's last commit when they restart.
+    /// </summary>
+    public Block Head { get; }
+
     public long Length => _file.Length;
 
     /// <summary>Whether a block ends the latest epoch. Replicas may then have signed in an epoch that the backup does not know.</summary>
@@ -64,8 +72,7 @@ internal sealed class Backup
         Digest.Of(encoded.Span) == checkpoint.Statement.Snapshot ? SnapshotManifest.TryDecode(encoded.Span) : null;
 
     /// <summary>The blocks after the checkpoint, oldest first.</summary>
-    public IEnumerable<Block> ReadBlocks() => Enumerable.Reverse(_blocks).Select(entry =>
-        BlockOf(entry.Id, _file.Read(entry.Offset).Content) ?? throw _file.Altered(entry.Offset, "a block changed while it was read"));
+    public IEnumerable<Block> ReadBlocks() => Enumerable.Range(0, _blocks.Count).Reverse().Select(ReadBlock);
 
     /// <summary>Returns the chunks of the snapshot, and then its pages. The whole file is verified once the enumeration ends.</summary>
     public IEnumerable<FileRecord> ReadState()
@@ -87,7 +94,7 @@ internal sealed class Backup
             throw _file.Altered(offset, "there is data after the end");
     }
 
-    /// <summary>Follows the parent hashes from the certified block down to <paramref name="root"/>. Returns the newest committed block.</summary>
+    /// <summary>Follows the parent hashes down to <paramref name="root"/>, and returns the newest committed block.</summary>
     private Block? ReadBlocks(BlockId root)
     {
         Block? committed = null;
@@ -111,13 +118,17 @@ internal sealed class Backup
             HistoryProofs.CommittedBy(oldest[count - 1].Certificate, oldest.Take(count).Select(entry => entry.Block), Epochs) is not null;
     }
 
+    private Block ReadBlock(int index) => BlockOf(_blocks[index].Id, _file.Read(_blocks[index].Offset).Content)
+        ?? throw _file.Altered(_blocks[index].Offset, "a block changed while it was read");
+
     private Block? BlockOf(BlockId id, ReadOnlyMemory<byte> encoded) =>
         _proofs.DecodeBlock(encoded) is { } block && block.Id == id ? block : null;
 
     private T Take<T>(RecordKind kind, Func<ReadOnlyMemory<byte>, T?> verify, string what)
         where T : class
     {
-        var value = (_next.Kind == kind ? verify(_next.Content) : null) ?? throw _file.Altered(_next.Offset, $"{what} is missing or invalid");
+        var value = (_next.Kind == kind ? verify(_next.Content) : null)
+            ?? throw _file.Altered(_next.Offset, $"{what} is missing or invalid");
         _next = _file.Read(_next.Next);
         return value;
     }

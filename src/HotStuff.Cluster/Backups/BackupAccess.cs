@@ -52,7 +52,8 @@ internal sealed class BackupAccess(ClientListenerOptions options, BackupReaders 
     }
 
     private bool IsSigned(ByteString key, ByteString signature) => _nonce is { } nonce && key.Length == SegmentProof.KeySize
-        && readers.Verifier.Verify(key.Span, ConnectionStatements.ReadBackup(options.Committee.Chain, options.Replica, nonce), signature.Span);
+        && ConnectionStatements.ReadBackup(options.Committee.Chain, options.Replica, nonce) is var statement
+        && readers.Verifier.Verify(key.Span, statement, signature.Span);
 
     private void Reply(BackupReply reply)
     {

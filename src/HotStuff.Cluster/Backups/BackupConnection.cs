@@ -87,9 +87,9 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
         {
             await work(either.Token);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException timeout) when (!cancellation.IsCancellationRequested)
         {
-            throw new IOException($"no response within {bound.TotalSeconds:0} s");
+            throw new IOException($"no response within {bound.TotalSeconds:0} s", timeout);
         }
     }
 

@@ -2,9 +2,10 @@ using HotStuff.ClientProtocol;
 
 namespace HotStuff.Cluster;
 
-/// <summary>The replicas could not supply a part of a backup. <paramref name="isFinal"/> means that starting again would not help.</summary>
+/// <summary>The replicas could not supply a part of a backup.</summary>
 internal sealed class BackupSourceException(string message, bool isFinal = false) : IOException(message)
 {
+    /// <summary>Whether starting again would not help.</summary>
     public bool IsFinal => isFinal;
 }
 

@@ -9,8 +9,8 @@ internal static class RestoreChecks
     public static string? WhyNotRunning(Backup backup, ChainStatus status) =>
         CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.Quorum
             ? null
-            : $"{intact} replicas are running with the backup's blocks, and {status.Configuration.Committee.Quorum} are needed to tell this "
-                + "one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
+            : $"{intact} replicas are running with the backup's blocks, and {status.Configuration.Committee.Quorum} are needed to "
+                + "tell this one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
 
     /// <summary>One faulty replica must not be able to prevent the restore, so only a proof or f+1 reports count.</summary>
     public static string? WhyNotLost(Backup backup, ChainStatus status) =>

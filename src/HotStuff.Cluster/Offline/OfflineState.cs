@@ -55,9 +55,10 @@ internal sealed class OfflineState : IDisposable
         }
     }
 
-    /// <summary>Verifies a backup, unpacks it into a temporary directory, and executes its committed blocks.</summary>
+    /// <summary>Verifies a backup, unpacks it into a temporary directory, and executes its blocks.</summary>
+    /// <remarks>The state is the one that a restored chain would have, or with <paramref name="onlyCommitted"/> a proven one.</remarks>
     /// <exception cref="HotStuffException">The backup is invalid, or needs a later version of the state machine.</exception>
-    public static OfflineState OfBackup(Genesis genesis, string file, IStateMachine machine)
+    public static OfflineState OfBackup(Genesis genesis, string file, IStateMachine machine, bool onlyCommitted = false)
     {
         using var stream = File.OpenRead(file);
         var backup = new Backup(stream, file, genesis);
@@ -68,6 +69,8 @@ internal sealed class OfflineState : IDisposable
         {
             new Restoration(backup).Into(scratch.FullName, genesis);
             offline = new OfflineState(genesis, scratch.FullName, machine);
+            if (!onlyCommitted && backup.Head != backup.Committed)
+                offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);
             offline.RestoreOldest();
             offline.ExecuteAll();
             offline._scratch = scratch;

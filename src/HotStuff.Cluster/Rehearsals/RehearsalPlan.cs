@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;

@@ -29,7 +29,7 @@ internal sealed class AuditCommand : HostCommand
     };
 
     public AuditCommand()
-        : base("audit", "Verifies an archive of blocks from the genesis file through all epochs, and names the first missing or altered block.")
+        : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
         Add(_genesis, _program, _keyValue, _export, _backup, _minHeight);

@@ -53,6 +53,8 @@ internal sealed class ServiceProgram
         // An application may resolve its client before it starts the host, and the client reads this file.
         start.Environment["HOTSTUFF__GENESIS_FILE"] = genesisFile;
         start.Environment["DOTNET_CONTENTROOT"] = Path.GetDirectoryName(FullPath);
+        // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
+        start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));

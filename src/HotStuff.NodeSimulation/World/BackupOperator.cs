@@ -67,6 +67,6 @@ internal sealed class BackupOperator(NodeWorld world)
         var last = backup.ReadBlocks().LastOrDefault() ?? backup.Committed;
         // In the one-round protocol, a block can be committed at a single replica before the others hold its certificate.
         if (last.Height < committedBefore && backup.Epochs.Latest.Protocol != "fast")
-            world.Fail(Checks.Restores, $"the backup ends at height {last.Height.Number}, but {committedBefore.Number} was committed before");
+            world.Fail(Checks.Restores, $"the backup ends at {last.Height}, but {committedBefore} was committed before");
     }
 }

@@ -55,7 +55,7 @@ internal sealed class Disaster(NodeWorld world)
         world.Count("disasters");
     }
 
-    private async Task SubmitAsync(IHotStuffClient client, int commands)
+    private async Task SubmitAsync(ReconnectingClient client, int commands)
     {
         for (var i = 0; i < commands; i++)
         {

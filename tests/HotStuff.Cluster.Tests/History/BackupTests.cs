@@ -109,6 +109,25 @@ public sealed class BackupTests(RecordedChain chain)
     }
 
     [Fact]
+    public async Task A_backup_after_a_restart_of_an_idle_chain_shows_the_last_command()
+    {
+        await using var nodes = new TestNodes(1);
+        await nodes.StartAsync(0, durable: true);
+        await using (var client = await nodes.ConnectAsync())
+            await client.SubmitAsync(KeyValueCommand.Put("a"u8, "1"u8));
+        await nodes.Nodes[0].StopAsync();
+        await nodes.StartAsync(0, durable: true);
+        var path = Path.Combine(nodes.Directory, "backup");
+        using var keys = nodes.KeysOf(0).CreateSigner();
+
+        await using (var file = File.Create(path))
+            await new BackupWriter(nodes.ClientOptions, BackupKey.Of(keys), file).WriteAsync(CancellationToken.None);
+
+        using var offline = OfflineState.OfBackup(nodes.Genesis, path, new KeyValueStore());
+        Assert.Equal(1, offline.State.CommandsExecuted);
+    }
+
+    [Fact]
     public async Task A_running_chain_cannot_be_restored_as_lost()
     {
         await using var file = File.OpenRead(chain.PathOf("paged"));

@@ -10,8 +10,8 @@ internal sealed class BackupText(string activity)
 
     private long _shownAt = TimeProvider.System.GetTimestamp();
 
-    public static string LastBlockOf(Backup backup) => $"height {backup.Committed.Height.Number}"
-        + (backup.Committed.Time is { } time
+    public static string LastBlockOf(Backup backup) => $"height {backup.Head.Height.Number}"
+        + (backup.Head.Time is { } time
             ? string.Create(CultureInfo.InvariantCulture, $" ({time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC)")
             : "");
 

@@ -61,18 +61,19 @@ internal sealed class RestoreCommand : HostCommand
     private static IEnumerable<string> Consequences(Backup backup) =>
     [
         $"The chain will continue from block {backup.Certificate.Block} of view {backup.Certificate.View.Number}.",
-        $"Every command after that block is lost, even if it was acknowledged. All commands up to {BackupText.LastBlockOf(backup)} are kept.",
+        $"All commands up to {BackupText.LastBlockOf(backup)} are kept. Every later one is lost, even if it was acknowledged.",
         "Idempotency keys and revocations of lost commands are forgotten, and timers that fired since then fire again.",
         $"Continue only if epoch {backup.Epochs.Latest.Epoch.Number} is the last epoch that began.",
-        "The replica will not vote until the owners approve. Restore and start all replicas, then run: hotstuff epoch salvage --backup FILE",
+        "The replica will not vote until the owners approve. Restore and start all replicas, and then draft the next epoch with:",
+        "  hotstuff epoch salvage --backup FILE",
     ];
 
     /// <summary>Epoch files are the only trace of a later epoch that the loss of all data directories leaves.</summary>
     private string? WhyLaterEpoch(ParseResult arguments, ClientOptions options, Backup backup)
     {
         var epoch = backup.Epochs.Latest;
-        var files = Directory.EnumerateFiles(Path.GetDirectoryName(_current.GenesisFile(arguments))!, "*.json").Order(StringComparer.Ordinal);
-        return files.Prepend(options.EpochFile).OfType<string>().FirstOrDefault(IsLater) is { } later
+        var files = Directory.EnumerateFiles(Path.GetDirectoryName(_current.GenesisFile(arguments))!, "*.json");
+        return files.Order(StringComparer.Ordinal).Prepend(options.EpochFile).OfType<string>().FirstOrDefault(IsLater) is { } later
             ? $"the backup is of epoch {epoch.Epoch.Number}, but {later} describes a later epoch. If that epoch began, the replicas would "
                 + "contradict their signatures: use a newer backup. If it never began, remove the file"
             : null;
