@@ -12,14 +12,18 @@ internal sealed class ArchiveAppender : IDisposable
     private (ArchiveFile Name, FileStream Stream, RecordFile Records)? _open;
 
     /// <summary>Continues after the last block of the newest file.</summary>
-    public ArchiveAppender(string directory, Genesis genesis)
+    /// <param name="directory">Created if it is absent.</param>
+    /// <param name="genesis">The chain.</param>
+    /// <param name="oldestStored">The lowest block that can be written again, if the end of the open file is torn.</param>
+    /// <exception cref="StoreException">The open file is damaged, or is not an archive file of this chain.</exception>
+    public ArchiveAppender(string directory, Genesis genesis, Height oldestStored)
     {
         (_directory, _chain) = (directory, genesis.ChainId);
         Directory.CreateDirectory(directory);
         NewFile.FlushName(directory);
         foreach (var file in Enumerable.Reverse(ArchiveFile.In(directory)))
         {
-            if (TryResume(file, new HistoryProofs(genesis)))
+            if (TryResume(file, new HistoryProofs(genesis), oldestStored))
                 break;
         }
     }
@@ -90,27 +94,45 @@ internal sealed class ArchiveAppender : IDisposable
     }
 
     /// <summary>False if the file has no block. An open file is then removed.</summary>
-    private bool TryResume(ArchiveFile file, HistoryProofs proofs)
+    private bool TryResume(ArchiveFile file, HistoryProofs proofs, Height oldestStored)
     {
-        var stream = file.IsOpen ? NewFile.OpenPrivate(file.Path, FileMode.Open) : File.OpenRead(file.Path);
+        var (last, end) = ReadIntact(file, proofs);
+        var isTorn = file.IsOpen && end < new FileInfo(file.Path).Length;
+        if (isTorn && (last?.Height.Next ?? file.First) is var next && next < oldestStored)
+        {
+            throw new StoreException(
+                $"{file.Path} is damaged at byte {end}, and this replica no longer has block {next.Number} to write it again: check the "
+                + "disk, and move the file to another directory. Audits then need another node's archive for these blocks");
+        }
+
+        Last = last;
+        if (file.IsOpen && last is null)
+        {
+            File.Delete(file.Path);
+        }
+        else if (file.IsOpen)
+        {
+            var stream = NewFile.OpenPrivate(file.Path, FileMode.Open);
+            _open = (file, stream, new RecordFile(stream, file.Path, ArchiveFile.FileType));
+            stream.SetLength(end);
+        }
+
+        return last is not null;
+    }
+
+    /// <summary>The last block before any damage, and the offset after the last intact record.</summary>
+    private (Block? Last, long End) ReadIntact(ArchiveFile file, HistoryProofs proofs)
+    {
+        using var stream = File.OpenRead(file.Path);
         var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
-        _open = (file, stream, records);
         var end = records.Start;
+        if (stream.Length >= end)
+            records.CheckHeader(_chain);
         ReadOnlyMemory<byte> lastBlock = default;
         for (; TryReadIntact(records, end) is { } record; end = record.Next)
             lastBlock = record.Kind == RecordKind.Block ? record.Content : lastBlock;
-        if (!lastBlock.IsEmpty)
-        {
-            records.CheckHeader(_chain);
-            Last = proofs.DecodeBlock(lastBlock) ?? throw records.Altered(end, "its last block is malformed");
-        }
-
-        if (file.IsOpen && Last is not null)
-            stream.SetLength(end);
-        else
-            Dispose();
-        if (file.IsOpen && Last is null)
-            File.Delete(file.Path);
-        return Last is not null;
+        return lastBlock.IsEmpty
+            ? (null, end)
+            : (proofs.DecodeBlock(lastBlock) ?? throw records.Altered(end, "its last block is malformed"), end);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         set => Volatile.Write(ref field, value);
     }
 
-    private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis);
+    private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis, store.OldestHeight);
 
     /// <summary>Copies some blocks, and returns whether there are more.</summary>
     /// <exception cref="StoreException">The archive cannot be written, or is of another chain.</exception>
@@ -80,7 +80,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         var branch = ArchiveFile.Branch(directory, ArchiveFile.BranchesOf(directory).Count);
         warn($"the chain has abandoned archived blocks up to height {Files.Last!.Height.Number}, so the archive continues in {branch}");
         Files.Finish();
-        _files = new ArchiveAppender(branch, genesis);
+        _files = new ArchiveAppender(branch, genesis, store.OldestHeight);
         _checkpointed = _proven = default;
     }
 

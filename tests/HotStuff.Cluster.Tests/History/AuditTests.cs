@@ -134,6 +134,23 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
         Assert.Equal(blocks.Select(block => block.Id), ReadBlocks(archive));
     }
 
+    [Theory]
+    [InlineData(5, "is not a HotStuff archive file")]
+    [InlineData(100, "no longer has block 1 ")]
+    [InlineData(2000, "is damaged at byte")]
+    public void A_damaged_open_file_is_left_as_it_is_if_its_blocks_are_pruned(int offset, string reason)
+    {
+        var open = ArchiveFile.In(Write("archive", _records)).Single().Path;
+        var damaged = File.ReadAllBytes(open);
+        damaged[offset] ^= 1;
+        File.WriteAllBytes(open, damaged);
+
+        var problem = Assert.Throws<StoreException>(() => ArchiveInSmallFiles(Blocks(), prunedBelow: new Height(32)));
+
+        Assert.Contains(reason, problem.Message, StringComparison.Ordinal);
+        Assert.Equal(damaged, File.ReadAllBytes(open));
+    }
+
     [Fact]
     public void Blocks_may_be_pruned_only_once_the_archive_has_them()
     {
