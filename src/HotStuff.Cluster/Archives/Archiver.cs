@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
@@ -6,13 +7,14 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Copies a replica's committed blocks to its archive, with the certificates that prove them. One thread calls it, and any thread may use
-/// <see cref="PrunableBelow"/> and <see cref="CommitCause"/>.
+/// <see cref="PrunableBelow"/>, <see cref="CommitCause"/> and <see cref="Certified"/>.
 /// </summary>
 internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore store, KnownEpochs epochs, Action<string> warn)
     : IDisposable
 {
     private const long StepBytes = 4 * 1024 * 1024;
 
+    private readonly ConcurrentQueue<CheckpointCertificate> _certified = new();
     private ArchiveAppender? _files;
     private Height _checkpointed;
     private Height _proven;
@@ -32,6 +34,9 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     }
 
     private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis, store.OldestHeight);
+
+    /// <summary>Keeps a certificate until its block is archived. The store may prune it before then.</summary>
+    public void Certified(CheckpointCertificate certificate) => _certified.Enqueue(certificate);
 
     /// <summary>Copies some blocks, and returns whether there are more.</summary>
     /// <exception cref="StoreException">The archive cannot be written, or is of another chain.</exception>
@@ -99,7 +104,11 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
 
     private void AppendCertificates(Block last)
     {
-        foreach (var certificate in store.Snapshots.All.Select(snapshot => snapshot.Certificate).OfType<CheckpointCertificate>())
+        // The store has those from before a restart, and those of fetched snapshots.
+        var certificates = store.Snapshots.All.Select(snapshot => snapshot.Certificate).OfType<CheckpointCertificate>().ToList();
+        while (_certified.TryPeek(out var next) && next.Height <= last.Height && _certified.TryDequeue(out _))
+            certificates.Add(next);
+        foreach (var certificate in certificates.OrderBy(certificate => certificate.Height))
         {
             if (certificate.Height <= _checkpointed || certificate.Height > last.Height)
                 continue;

@@ -216,6 +216,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         if (snapshot.Manifest.Digest != certificate.Statement.Snapshot)
             throw Diverged(certificate.Height);
         _setup.Store.Snapshots.Certify(certificate);
+        _setup.Archive?.Certified(certificate);
         if (_last is { } before)
             Prune(before.Height);
         _log.Info(
