@@ -59,6 +59,9 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         return FirstAltered() is { } problem ? throw problem : _unproven.Count;
     }
 
+    private static StoreException NotCertified(Block block, string file) =>
+        new($"block {block.Height.Number} in {file} has no valid certificate: it or the next block is altered");
+
     private bool TakeBlock(Block block, string file)
     {
         var parent = Last;
@@ -124,7 +127,9 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
             var branch = _unproven.Take(count).Select(entry => entry.Block);
             if (HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not { } block)
                 continue;
-            Prove(proofs.IsValid(certificate) ? block.Height : throw FirstAltered()!, block.Id);
+            if (!proofs.IsValid(certificate))
+                throw FirstAltered() ?? NotCertified(_unproven[count - 1].Block, _unproven[count - 1].File);
+            Prove(block.Height, block.Id);
             return;
         }
 
@@ -149,7 +154,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         {
             var hasCertificate = !child.IsOpening && child.Justify.Statement.Phase != Phase.Status;
             if (hasCertificate && !proofs.IsValid(child.Justify))
-                return new($"block {block.Height.Number} in {file} has no valid certificate: it or the next block is altered");
+                return NotCertified(block, file);
             if (child.Parent != block.Id)
                 return new($"block {block.Height.Number} in {file} is altered, or was abandoned: the next block has another parent");
         }

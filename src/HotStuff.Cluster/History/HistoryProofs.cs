@@ -34,7 +34,7 @@ internal sealed class HistoryProofs(Genesis genesis, KnownEpochs? known = null)
         BlockTree? tree = null;
         foreach (var block in branch.TakeLast(CommitDepth).Where(block => block.Epoch == certificate.Statement.Epoch))
         {
-            if (tree is null)
+            if (tree?.ParentOf(block) is null)
                 tree = new BlockTree(block);
             else
                 tree.Add(block, committedByJustify: null);

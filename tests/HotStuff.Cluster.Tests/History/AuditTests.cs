@@ -93,6 +93,36 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
     }
 
     [Fact]
+    public void A_commit_that_rests_on_something_other_than_a_certificate_fails_the_audit()
+    {
+        var blocks = Blocks()[..1];
+        while (blocks.Count < 4)
+            blocks.Add(ChildOf(blocks[^1], Epoch.Genesis, Phase.Status));
+
+        var archive = Write("forged", blocks.Select(block => new FileRecord(RecordKind.Block, block.Encoded, 0, 0)));
+
+        Assert.StartsWith("block 3 ", Assert.Throws<StoreException>(() => Plan(archive).Verify()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_commit_proof_whose_blocks_mix_epochs_fails_the_audit()
+    {
+        var blocks = Blocks();
+        var stranger = ChildOf(blocks[0], new Epoch(7));
+        FileRecord[] records =
+        [
+            new(RecordKind.Block, blocks[0].Encoded, 0, 0),
+            new(RecordKind.UncommittedBlock, stranger.Encoded, 0, 0),
+            new(RecordKind.UncommittedBlock, ChildOf(stranger, Epoch.Genesis).Encoded, 0, 0),
+            new(RecordKind.Certificate, CertificateCodec.Encode(blocks[1].Justify), 0, 0),
+        ];
+
+        var problem = Assert.Throws<StoreException>(() => Plan(Write("forged", records)).Verify());
+
+        Assert.EndsWith("is altered", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_missing_file_is_named_by_its_first_block_until_another_archive_supplies_it()
     {
         var archive = ArchiveInSmallFiles(Blocks());
@@ -171,11 +201,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
         // The history that a restore gave up: it had gone on in epoch 0, beyond the height at which the chain is now.
         var lost = blocks[..(opening - 1)];
         while (lost.Count < blocks.Count + 5)
-        {
-            var parent = lost[^1];
-            var justify = parent.Justify with { Statement = parent.Justify.Statement with { Block = parent.Id, View = parent.View } };
-            lost.Add(Block.Create(chain.Genesis.ChainId, parent.Epoch, parent.View.Next, parent.Height.Next, parent.Time, default, justify, [], []));
-        }
+            lost.Add(ChildOf(lost[^1], Epoch.Genesis));
 
         ArchiveInSmallFiles(lost);
         var archive = ArchiveInSmallFiles(blocks, prunedBelow: new Height(16));
@@ -183,6 +209,12 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
         Assert.Equal(2, ArchiveFile.BranchesOf(archive).Count);
         Assert.Equal(blocks.Select(block => block.Id), ReadBlocks(archive));
         Assert.Contains("epochs: 0 to 1", Plan(archive).Verify(), StringComparison.Ordinal);
+    }
+
+    private Block ChildOf(Block parent, Epoch epoch, Phase phase = Phase.Generic)
+    {
+        var justify = parent.Justify with { Statement = new VoteStatement(parent.Epoch, parent.View, parent.Id, phase) };
+        return Block.Create(chain.Genesis.ChainId, epoch, parent.View.Next, parent.Height.Next, parent.Time, default, justify, [], []);
     }
 
     private string PathOf(string name) => Path.Combine(_files.Path, name);
