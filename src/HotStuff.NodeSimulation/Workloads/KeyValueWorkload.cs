@@ -154,14 +154,17 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     private async Task ScanAsync(SimulatedClient client)
     {
         var (first, limit) = (client.Dice.Below(Keys.Length), client.Dice.Between(1, Keys.Length));
+        var invoked = ++_clock;
         var answer = await client.Raw.ReadAsync(KeyValueCommand.Scan(Bytes(Keys[first]), [], limit));
+        var returned = ++_clock;
         foreach (var entry in KeyValueResult.TryRead(answer.Result)!.Entries)
         {
             var key = Array.IndexOf(Keys, Text(entry.Key));
             if (key < first || limit-- == 0)
                 World.Fail(Checks.Linearizable, $"the scan of {client.Name} returned {Text(entry.Key)}, which is outside its range");
-            else
-                _observed.Add(new Observation(Checks.Linearizable, key, Text(entry.Value), Height.Genesis, IsExact: false));
+            // Each entry counts as a read of its key, because a scan may run in the middle of a block.
+            byte[] result = [(byte)KeyValueStatus.Value, .. entry.Value.Span];
+            _history.Add(new HistoryOperation(default, invoked, returned, KeyValueCommand.Get(entry.Key.Span), result));
         }
     }
 

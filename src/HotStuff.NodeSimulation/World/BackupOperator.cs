@@ -11,7 +11,7 @@ internal sealed class BackupOperator(NodeWorld world)
 
     public SimulatedProcess Process { get; } = world.NewProcess("backups");
 
-    /// <summary>Takes a backup while other faults go on, and then replaces a replica's disk with it, if one is given.</summary>
+    /// <summary>Takes a backup while other faults continue, and then replaces a replica's disk with it, if one is given.</summary>
     public void Seed(SimulatedNode? victim, TimeSpan after) => world.Await("a backup", Process, async () =>
     {
         var backup = await TakeAsync();
