@@ -57,7 +57,8 @@ internal sealed class EpochSalvageCommand : HostCommand
             .OrderByDescending(certificate => certificate.Step)
             .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null)
             ?? throw new ProblemException("no replica has a certified block of this epoch");
-        var next = NextEpoch.Draft(current, salvage: new Salvage(ViewAbove(replicas), from));
+        var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow());
+        var next = NextEpoch.Draft(current, salvage: new Salvage(view, from));
         next.Save(file);
 
         foreach (var replica in replicas)
@@ -65,7 +66,8 @@ internal sealed class EpochSalvageCommand : HostCommand
             var has = replica.HighestCertified is { } certificate
                 ? $"certified up to view {certificate.View.Number}"
                 : "no certified block";
-            var forgot = replica.Floor is not null ? ", lost its last votes"
+            var forgot = replica.Floor >= view ? ", was restored on a clock that is ahead of this one: draft again later"
+                : replica.Floor is not null ? ", lost its last votes"
                 : replica.IsRemembering ? ", is still asking the others for its last votes"
                 : "";
             Console.Out.WriteLine($"{replica.Replica}: executed height {replica.Executed.Number}, {has}{forgot}");
@@ -87,14 +89,5 @@ internal sealed class EpochSalvageCommand : HostCommand
         return backup.Epochs.Latest.Epoch == current
             ? backup.Certificate
             : throw new ProblemException($"{file} is of epoch {backup.Epochs.Latest.Epoch.Number}, but the chain is in {current.Number}");
-    }
-
-    /// <summary>The floor of a restored replica is the time of its restore, on a clock that may be ahead of this one.</summary>
-    private static View ViewAbove(List<NodeStatus> replicas)
-    {
-        var now = TimeProvider.System.GetUtcNow();
-        // A faulty replica must not use up the views.
-        var plausible = replicas.Select(replica => replica.Floor).OfType<View>().Where(floor => floor < Salvage.ViewAt(now.AddDays(1)));
-        return plausible.Select(floor => floor.Plus(2)).Append(Salvage.ViewAt(now)).Max();
     }
 }
