@@ -37,6 +37,9 @@ internal static class NewOption
     public static Option<int?> OptionalInteger(string name, string description, int min, int max) =>
         OptionalNumber(name, $"{description} ({min} to {max})", min, max, WholeNumber);
 
+    public static Option<long?> OptionalHeight(string name, string description) =>
+        OptionalNumber(name, description, 0, long.MaxValue, new Kind<long>("HEIGHT", "a whole number", Units.TryParseInteger));
+
     public static Option<int> Bytes(string name, string description, int defaultValue, int min, int max) =>
         Number(name, description, defaultValue, min, max, Size);
 

@@ -14,7 +14,8 @@ internal sealed class NewFile : IDisposable
     /// <exception cref="StoreException">The file exists.</exception>
     public NewFile(string path)
     {
-        (_path, _partial) = (path, path + ".partial");
+        _path = Path.GetFullPath(path);
+        _partial = _path + ".partial";
         if (Path.Exists(path))
             throw new StoreException($"{path} already exists, and is never overwritten: choose another name");
         if (Path.Exists(_partial))

@@ -81,11 +81,10 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
 
     private async Task WithinAsync(TimeSpan bound, Func<CancellationToken, Task> work, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(bound, options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(bound, options.TimeProvider, cancellation);
         try
         {
-            await work(either.Token);
+            await work(deadline.Token);
         }
         catch (OperationCanceledException timeout) when (!cancellation.IsCancellationRequested)
         {

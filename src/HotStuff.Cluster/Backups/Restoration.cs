@@ -33,6 +33,7 @@ internal sealed class Restoration(Backup backup)
     /// <summary>Restores into a data directory, which must be empty or absent. It is left empty if the restore fails.</summary>
     public void Into(string directory, Genesis genesis)
     {
+        directory = Path.GetFullPath(directory);
         // A new file system has lost+found.
         if (Directory.Exists(directory) && Directory.GetFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found"))
             throw new StoreException($"{directory} is not empty, and a restore never overwrites data: move its contents away first");
@@ -41,7 +42,7 @@ internal sealed class Restoration(Backup backup)
         try
         {
             using var store = ReplicaStores.Open(staging, Durability.Fsync, genesis.ChainId, genesis.Limits);
-            Into(store, new RocksDisk(Path.GetFullPath(Path.Combine(staging, "state")), CacheBytes));
+            Into(store, new RocksDisk(Path.Combine(staging, "state"), CacheBytes));
         }
         catch when (Directory.Exists(staging))
         {

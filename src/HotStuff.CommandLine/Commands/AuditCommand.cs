@@ -22,11 +22,7 @@ internal sealed class AuditCommand : HostCommand
         "--export", "Writes each command with time, caller and result to a new file, as JSON Lines", "FILE");
 
     private readonly Option<string?> _backup = NewOption.OptionalText("--backup", "Begins at this backup instead of at genesis", "FILE");
-    private readonly Option<long> _minHeight = new("--min-height")
-    {
-        Description = "Fails unless the archive reaches this height",
-        HelpName = "HEIGHT",
-    };
+    private readonly Option<long?> _minHeight = NewOption.OptionalHeight("--min-height", "Fails unless the archive reaches this height");
 
     public AuditCommand()
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
@@ -56,7 +52,7 @@ internal sealed class AuditCommand : HostCommand
         {
             BackupFile = FullPathOf(_backup),
             ExportFile = FullPathOf(_export),
-            MinHeight = arguments.GetValue(_minHeight),
+            MinHeight = arguments.GetValue(_minHeight) ?? 0,
         };
         Crypto.Genesis.Load(plan.GenesisFile);
         Console.Out.Write(program is not null

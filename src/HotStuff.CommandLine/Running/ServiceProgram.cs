@@ -26,8 +26,8 @@ internal sealed class ServiceProgram
             var (exitCode, lines) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
             if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
                 return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
-            throw new ProblemException(Array.Exists(lines, IsAboutUnknownSetting)
-                ? $"{FullPath} cannot run offline: build it with this version of HotStuff.Hosting"
+            throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsAboutUnknownSetting)
+                ? $"{FullPath} cannot run offline: name the service's program, built with this version of HotStuff.Hosting"
                 : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure(exitCode, lines)));
         }
         finally

@@ -98,6 +98,16 @@ public sealed class BackupTests(RecordedChain chain)
     }
 
     [Fact]
+    public void An_empty_path_does_not_mean_the_working_directory()
+    {
+        using var file = File.OpenRead(chain.PathOf("young"));
+        var restoration = new Restoration(new Backup(file, "b", chain.Genesis));
+
+        Assert.Throws<ArgumentException>("path", () => new NewFile("").Dispose());
+        Assert.Throws<ArgumentException>("path", () => restoration.Into("", chain.Genesis));
+    }
+
+    [Fact]
     public async Task A_node_does_not_start_from_an_interrupted_restore()
     {
         await using var nodes = new TestNodes(1);
