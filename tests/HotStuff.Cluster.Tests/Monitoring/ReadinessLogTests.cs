@@ -52,19 +52,22 @@ public sealed class ReadinessLogTests : TestKit
             await nodes.StartAsync(i, "log-level = info");
         await using var client = await nodes.ConnectAsync();
         await client.SubmitAsync(KeyValueCommand.Put("k"u8, "v"u8));
-        IOperatedNode observed = nodes.Nodes[0];
-        Assert.Null((await observed.ReportAsync(withDigest: false, CancellationToken.None)).Stalled);
+        Assert.Null(await StallOf(nodes.Nodes[0]) ?? await StallOf(nodes.Nodes[1]));
 
         // They stay connected, so that nothing but the missing commits is wrong.
         nodes.Nodes[2].Pause();
         nodes.Nodes[3].Pause();
         await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitAsync(KeyValueCommand.Put("k"u8, "w"u8)).AsTask());
         Assert.Contains(Until("not ready: commands have waited"), line => line.EndsWith("and nothing was committed", StringComparison.Ordinal));
-        Assert.NotNull((await observed.ReportAsync(withDigest: false, CancellationToken.None)).Stalled);
+        // The line is from the replica that has held the command longest, and the client picks its gateways at random.
+        Assert.NotNull(await StallOf(nodes.Nodes[0]) ?? await StallOf(nodes.Nodes[1]));
 
         nodes.Nodes[2].Resume();
         nodes.Nodes[3].Resume();
         Until("ready again");
+
+        static async Task<TimeSpan?> StallOf(IOperatedNode node) =>
+            (await node.ReportAsync(withDigest: false, CancellationToken.None)).Stalled;
 
         List<string> Until(string start)
         {
