@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Client;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Benchmarks;
@@ -19,13 +20,27 @@ internal sealed class Filling(long commands) : IResultSink
     private long _answered;
     private long _failed;
 
+    public long Failed => _failed;
+
+    public TimeSpan Duration { get; private set; }
+
     public static async Task<int> RunAsync(string[] arguments)
     {
         var numbers = Array.ConvertAll(arguments[1..], text => int.Parse(text, CultureInfo.InvariantCulture));
-        var (entries, bytes, rate) = (numbers[0], numbers[1], numbers.ElementAtOrDefault(2));
-        var count = rate == 0 ? entries : (long)rate * numbers[3];
+        var run = await RunAsync(arguments[0], numbers[0], numbers[1], numbers.ElementAtOrDefault(2), numbers.ElementAtOrDefault(3));
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{run._answered} commands in {run.Duration.TotalSeconds:0} s, {run.Failed} failed; latency: median "
+            + $"{run.Percentile(0.5)} ms, 99 % {run.Percentile(0.99)} ms, longest {run.Percentile(1)} ms"));
+        return run.Failed == 0 ? 0 : 1;
+    }
+
+    public static async Task<Filling> RunAsync(string genesis, int entries, int bytes, int rate = 0, int seconds = 0)
+    {
+        var count = rate == 0 ? entries : (long)rate * seconds;
         var filling = new Filling(count);
-        await using var client = await HotStuffClient.ConnectAsync(arguments[0]);
+        await using var client = await HotStuffClient.ConnectAsync(
+            new ClientOptions { Genesis = Genesis.Load(genesis), ConnectTimeout = TimeSpan.FromMinutes(1) });
         var started = Stopwatch.GetTimestamp();
         for (var first = 0L; first < count; first += Batch)
         {
@@ -39,11 +54,8 @@ internal sealed class Filling(long commands) : IResultSink
         }
 
         await filling._all.Task;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{count} commands in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, {filling._failed} failed; latency: median "
-            + $"{filling.Percentile(0.5)} ms, 99 % {filling.Percentile(0.99)} ms, longest {filling.Percentile(1)} ms"));
-        return filling._failed == 0 ? 0 : 1;
+        filling.Duration = Stopwatch.GetElapsedTime(started);
+        return filling;
     }
 
     /// <inheritdoc/>
@@ -73,7 +85,8 @@ internal sealed class Filling(long commands) : IResultSink
         return KeyValueCommand.Put(key, value);
     }
 
-    private int Percentile(double share)
+    /// <summary>In milliseconds.</summary>
+    public int Percentile(double share)
     {
         var below = 0L;
         return 1 + Array.FindIndex(_byMillisecond, count => (below += count) >= share * commands);

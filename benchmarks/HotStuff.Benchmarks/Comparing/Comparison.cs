@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using BenchmarkDotNet.Environments;
+using Microsoft.Extensions.Configuration;
+
+namespace HotStuff.Benchmarks;
+
+/// <summary><c>compare</c>: measures a typed service, the engine and the key-value store in turn with etcd. See compare.sh.</summary>
+internal sealed class Comparison(ComparisonOptions options, CancellationToken cancellation)
+{
+    private readonly ComparisonTable _table = new();
+    private readonly Loads _loads = new(cancellation);
+    private string _etcd = "without etcd";
+
+    private (string Name, Func<Contender, Task<double>> Measure)[] Rows =>
+    [
+        ("HTTP `POST`, 64 connections: requests/s", one => _loads.ThroughputAsync(one.WriteByHttpAsync, 64)),
+        ("HTTP `GET`, 64 connections: requests/s", one => _loads.ThroughputAsync(one.ReadByHttpAsync, 64)),
+        ("`SendAsync`, 2,000 in flight: commands/s", one => _loads.ThroughputAsync(one.WriteAsync, Contender.Rows)),
+        ("`QueryAsync`, 64 in flight: queries/s", one => _loads.ThroughputAsync(one.QueryAsync, 64)),
+        ("one command: latency, ms", one => _loads.LatencyAsync(one.WriteAsync)),
+        ("one linearizable read: latency, ms", one => _loads.LatencyAsync(one.ReadAsync)),
+        ("CPU of an idle server, % of a core", one => _loads.IdleAsync(one.Servers)),
+        ("a command's latency with 100 subscribers, relative to none", one => _loads.SlowdownAsync(one, 100)),
+    ];
+
+    public static async Task<int> RunAsync(string[] arguments)
+    {
+        using var interrupted = new CancellationTokenSource();
+        using var signal = PosixSignalRegistration.Create(PosixSignal.SIGINT, context =>
+        {
+            context.Cancel = true;
+            interrupted.Cancel();
+        });
+        try
+        {
+            var options = new ConfigurationBuilder().AddCommandLine(arguments).Build()
+                .Get<ComparisonOptions>(binder => binder.ErrorOnUnknownConfiguration = true);
+            await new Comparison(options ?? new(), interrupted.Token).RunAsync();
+            return 0;
+        }
+        catch (Exception problem)
+        {
+            // An unhandled exception would leave the servers running.
+            await Console.Error.WriteLineAsync($"the comparison failed: {problem.Message}");
+            return 1;
+        }
+    }
+
+    private static async Task<double> TimeToStartAsync(Contender contender)
+    {
+        var started = Stopwatch.GetTimestamp();
+        await contender.StartAsync();
+        return Stopwatch.GetElapsedTime(started).TotalSeconds;
+    }
+
+    private async Task RunAsync()
+    {
+        var parts = Array.ConvertAll<string, Func<Task>>(options.Parts.Split(','), part => part switch
+        {
+            "service" => MeasureServiceAsync,
+            "engine" => MeasureEngineAsync,
+            "store" => MeasureStoreAsync,
+            _ => throw new FormatException($"--parts has '{part}'; allowed: service, engine, store"),
+        });
+        foreach (var part in parts)
+            await part();
+        var caption = FormattableString.Invariant($"Measured by `benchmarks/compare.sh` on {TimeProvider.System.GetUtcNow():yyyy-MM-dd}, ")
+            + $"{_etcd}, on {Environment.ProcessorCount} CPU cores ({HostEnvironmentInfo.GetCurrent().Cpu.Value.ProcessorName}).";
+        Console.WriteLine($"{_table.ToMarkdown()}\n{caption}");
+        foreach (var file in options.Markdown.Split(',', StringSplitOptions.RemoveEmptyEntries))
+            _table.WriteTo(file, caption);
+    }
+
+    private async Task MeasureServiceAsync()
+    {
+        await using var etcd = NewEtcd();
+        await using var service = new AuctionService(options, cancellation);
+        var etcdStart = await StartAsync(etcd);
+        await service.CreateChainAsync();
+        _table.Add("first start, until a command is acknowledged: s", await TimeToStartAsync(service), etcdStart);
+        await service.ConnectAsync();
+
+        var rate = await _loads.ThroughputAsync(service.WriteAsync, 512, TimeSpan.FromSeconds(options.Sustain));
+        _table.Add($"`SendAsync`, 512 in flight for {options.Sustain} s: commands/s", rate);
+        _table.Add("memory of a replica after that load, MB", service.Servers.MaxResidentBytes / 1e6);
+        // The JIT compiler optimizes the web server's code only under load.
+        await _loads.ThroughputAsync(service.WriteByHttpAsync, 64, TimeSpan.FromSeconds(12));
+        await _loads.ThroughputAsync(service.ReadByHttpAsync, 64, TimeSpan.FromSeconds(4));
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            foreach (var (name, measure) in Rows)
+                _table.Add(name, await measure(service), etcd is null ? null : await measure(etcd));
+        }
+
+        await service.Servers.StopAsync();
+        _table.Add("start after all these loads and a clean stop: s", await TimeToStartAsync(service));
+    }
+
+    private async Task MeasureEngineAsync()
+    {
+        await using var etcd = NewEtcd();
+        await StartAsync(etcd);
+        var value = RandomNumberGenerator.GetBytes(1024);
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            using var bench = new Servers(cancellation);
+            await bench.RunAsync(
+                options.Tool,
+                $"bench --payload {value.Length} --block-bytes 524288 --warmup 12 --duration 5 --base-port {options.Ports} --json out.json");
+            var report = JsonNode.Parse(await File.ReadAllTextAsync(bench.PathOf("out.json"), cancellation))!;
+            _table.Add(
+                "replication alone, 1 KiB, 4,000 in flight: commands/s",
+                (double)report["throughput_rps"]!,
+                etcd is null ? null : await _loads.ThroughputAsync(row => etcd.PutAsync(row, value), 4000));
+        }
+    }
+
+    private async Task MeasureStoreAsync()
+    {
+        const int Entries = 3_000_000;
+        using var nodes = new Servers(cancellation);
+        await nodes.RunAsync(options.Tool, $"keygen --replicas 4 --snapshot-blocks 1000 --out . --base-port {options.Ports}");
+        for (var i = 0; i < 4; i++)
+            nodes.Start(options.Tool, $"node --genesis genesis.json --key replica-{i}.key --data data-{i}");
+        var genesis = nodes.PathOf("genesis.json");
+        var filled = await Filling.RunAsync(genesis, Entries, bytes: 100).WaitAsync(cancellation);
+        _table.Add("key-value store: loading 3 million entries, s", filled.Duration.TotalSeconds);
+        // Long enough for a snapshot.
+        var changed = await Filling.RunAsync(genesis, Entries, bytes: 100, rate: 2000, seconds: 30).WaitAsync(cancellation);
+        if (filled.Failed + changed.Failed > 0)
+            throw new IOException($"{filled.Failed + changed.Failed} commands failed");
+        _table.Add("key-value store: highest latency at 2,000 commands/s after that, ms", changed.Percentile(1));
+    }
+
+    private EtcdCluster? NewEtcd() => options.Etcd.Length == 0 ? null : new EtcdCluster(options, cancellation);
+
+    private async Task<double?> StartAsync(EtcdCluster? etcd)
+    {
+        if (etcd is null)
+            return null;
+        var seconds = await TimeToStartAsync(etcd);
+        await etcd.ConnectAsync();
+        _etcd = $"beside etcd {etcd.Version}";
+        return seconds;
+    }
+}
