@@ -23,7 +23,7 @@ internal sealed class ArchiveAppender : IDisposable
         NewFile.FlushName(directory);
         foreach (var file in Enumerable.Reverse(ArchiveFile.In(directory)))
         {
-            if (TryResume(file, new HistoryProofs(genesis), oldestStored))
+            if (TryResume(file, genesis, oldestStored))
                 break;
         }
     }
@@ -80,23 +80,10 @@ internal sealed class ArchiveAppender : IDisposable
         open?.Stream.Dispose();
     }
 
-    /// <summary>A crash can leave any bytes after the last fsync. The store still has the blocks that were written since.</summary>
-    private static FileRecord? TryReadIntact(RecordFile records, long offset)
-    {
-        try
-        {
-            return records.TryRead(offset) is { Kind: >= RecordKind.Handover and < RecordKind.End } record ? record : null;
-        }
-        catch (StoreException)
-        {
-            return null;
-        }
-    }
-
     /// <summary>False if the file has no block. An open file is then removed.</summary>
-    private bool TryResume(ArchiveFile file, HistoryProofs proofs, Height oldestStored)
+    private bool TryResume(ArchiveFile file, Genesis genesis, Height oldestStored)
     {
-        var (last, end) = ReadIntact(file, proofs);
+        var (last, end) = file.ReadIntact(genesis);
         var isTorn = file.IsOpen && end < new FileInfo(file.Path).Length;
         if (isTorn && (last?.Height.Next ?? file.First) is var next && next < oldestStored)
         {
@@ -118,21 +105,5 @@ internal sealed class ArchiveAppender : IDisposable
         }
 
         return last is not null;
-    }
-
-    /// <summary>The last block before any damage, and the offset after the last intact record.</summary>
-    private (Block? Last, long End) ReadIntact(ArchiveFile file, HistoryProofs proofs)
-    {
-        using var stream = File.OpenRead(file.Path);
-        var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
-        var end = records.Start;
-        if (stream.Length >= end)
-            records.CheckHeader(_chain);
-        ReadOnlyMemory<byte> lastBlock = default;
-        for (; TryReadIntact(records, end) is { } record; end = record.Next)
-            lastBlock = record.Kind == RecordKind.Block ? record.Content : lastBlock;
-        return lastBlock.IsEmpty
-            ? (null, end)
-            : (proofs.DecodeBlock(lastBlock) ?? throw records.Altered(end, "its last block is malformed"), end);
     }
 }

@@ -1,5 +1,7 @@
 using System.Globalization;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
@@ -28,6 +30,38 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
         [archive, .. Enumerable.Range(1, int.MaxValue).Select(number => Branch(archive, number)).TakeWhile(Directory.Exists)];
 
     public static string Branch(string archive, int number) => System.IO.Path.Combine(archive, $"branch-{number}");
+
+    /// <summary>Lets the replica append to the file and rename it meanwhile.</summary>
+    public FileStream OpenToRead() => new(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 64 * 1024);
+
+    /// <summary>The last block before any damage, and the offset after the last intact record.</summary>
+    public (Block? Last, long End) ReadIntact(Genesis genesis)
+    {
+        using var stream = OpenToRead();
+        var records = new RecordFile(stream, Path, FileType);
+        var end = records.Start;
+        if (stream.Length >= end)
+            records.CheckHeader(genesis.ChainId);
+        ReadOnlyMemory<byte> lastBlock = default;
+        for (; TryReadIntact(records, end) is { } record; end = record.Next)
+            lastBlock = record.Kind == RecordKind.Block ? record.Content : lastBlock;
+        return lastBlock.IsEmpty
+            ? (null, end)
+            : (new HistoryProofs(genesis).DecodeBlock(lastBlock) ?? throw records.Altered(end, "its last block is malformed"), end);
+    }
+
+    /// <summary>A crash can leave any bytes after the last fsync. The store still has the blocks that were written since.</summary>
+    private static FileRecord? TryReadIntact(RecordFile records, long offset)
+    {
+        try
+        {
+            return records.TryRead(offset) is { Kind: >= RecordKind.Handover and < RecordKind.End } record ? record : null;
+        }
+        catch (StoreException)
+        {
+            return null;
+        }
+    }
 
     private static ArchiveFile? TryParse(string path) => System.IO.Path.GetExtension(path) is (Open or Finished) and var extension
         && long.TryParse(System.IO.Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var first)

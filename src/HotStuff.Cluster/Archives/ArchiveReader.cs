@@ -13,7 +13,7 @@ internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Cont
 /// </summary>
 internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesis, Height first)
 {
-    private readonly List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
+    private readonly List<string> _directories = ByLastEpoch([.. archives.SelectMany(ArchiveFile.BranchesOf)], genesis);
     private readonly HistoryProofs _decoder = new(genesis);
 
     /// <summary>The height of the next block.</summary>
@@ -23,6 +23,15 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
     public IEnumerable<ArchivedRecord> ReadAll() => _directories.Exists(directory => ArchiveFile.In(directory).Count > 0)
         ? Read(_directories.Count - 1, end: null)
         : throw new StoreException($"{_directories[^1]} has no archive files");
+
+    /// <summary>Only the last epoch of a directory can have abandoned blocks, so one that reaches a later epoch takes priority.</summary>
+    private static List<string> ByLastEpoch(List<string> directories, Genesis genesis)
+    {
+        return [.. directories[..^1].OrderBy(LastEpochOf), directories[^1]];
+
+        long LastEpochOf(string directory) => Enumerable.Reverse(ArchiveFile.In(directory))
+            .Select(file => file.ReadIntact(genesis).Last).FirstOrDefault(last => last is not null)?.Epoch.Number ?? 0;
+    }
 
     /// <summary>Reads up to, but excluding, the block at <paramref name="end"/>.</summary>
     private IEnumerable<ArchivedRecord> Read(int directory, Height? end)
@@ -46,7 +55,7 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
 
     private IEnumerable<ArchivedRecord> Read(ArchiveFile file, Height? end)
     {
-        using var stream = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 64 * 1024);
+        using var stream = file.OpenToRead();
         var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
         // A replica that has just created the file has not written its header yet.
         if (file.IsOpen && stream.Length == 0)

@@ -45,7 +45,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         try
         {
             var (committed, before) = (store.CommittedHeight, Files.OpenBytes);
-            if (IsAbandoned(committed))
+            if (Files.Last is { } last && IsAbandoned(last, committed))
                 BeginBranch();
             var bytes = 0L;
             while (bytes < StepBytes && !(Files.Last?.Height >= committed) && AppendNext() is { } block)
@@ -54,7 +54,8 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
                 AppendCertificates(Files.Last!);
             if (Files.OpenBytes != before || PrunableBelow == default)
                 Files.Flush();
-            Volatile.Write(ref _prunableBelow, Math.Min(Files.Last?.Height.Number ?? 0, committed.Number));
+            // An archive that is ahead of the store may be of another history, which shows only at its last block.
+            Volatile.Write(ref _prunableBelow, Files.Last?.Height <= committed ? Files.Last.Height.Number : 0);
             return bytes >= StepBytes;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -76,14 +77,21 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     }
 
     /// <summary>Whether a salvage or a restore has dropped archived blocks. Both begin an epoch, which shows that early.</summary>
-    private bool IsAbandoned(Height committed) => Files.Last is { } last
-        && store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored
-        && (stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch);
+    private bool IsAbandoned(Block last, Height committed)
+    {
+        if (store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored)
+            return stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch;
+        // The replica has skipped that height with a snapshot.
+        return epochs.Chain.Since(last.Epoch).FirstOrDefault()?.End.Statement is { } end
+            && last.Height >= end.Height && last.Id != end.Closing;
+    }
 
     private void BeginBranch()
     {
         var branch = ArchiveFile.Branch(directory, ArchiveFile.BranchesOf(directory).Count);
         warn($"the chain has abandoned archived blocks up to height {Files.Last!.Height.Number}, so the archive continues in {branch}");
+        if (Files.Last.Height < store.OldestHeight)
+            warn($"the archive lacks the blocks from the salvage to {store.OldestHeight.Number - 1}: this replica does not have them");
         Files.Finish();
         _files = new ArchiveAppender(branch, genesis, store.OldestHeight);
         _checkpointed = _proven = default;

@@ -197,18 +197,44 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
     public void An_archive_keeps_abandoned_blocks_and_continues_in_a_branch()
     {
         var blocks = Blocks();
-        var opening = blocks.FindIndex(block => block.IsOpening);
-        // The history that a restore gave up: it had gone on in epoch 0, beyond the height at which the chain is now.
-        var lost = blocks[..(opening - 1)];
-        while (lost.Count < blocks.Count + 5)
-            lost.Add(ChildOf(lost[^1], Epoch.Genesis));
 
-        ArchiveInSmallFiles(lost);
+        ArchiveInSmallFiles(LostHistory(blocks.Count + 5));
         var archive = ArchiveInSmallFiles(blocks, prunedBelow: new Height(16));
 
         Assert.Equal(2, ArchiveFile.BranchesOf(archive).Count);
         Assert.Equal(blocks.Select(block => block.Id), ReadBlocks(archive));
         Assert.Contains("epochs: 0 to 1", Plan(archive).Verify(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Another_archive_fills_the_gap_of_a_node_that_skipped_a_restore_with_a_snapshot()
+    {
+        var blocks = Blocks();
+        var opening = blocks.FindIndex(block => block.IsOpening);
+
+        ArchiveInSmallFiles(LostHistory(opening + 2));
+        var archive = ArchiveInSmallFiles(blocks, prunedBelow: new Height(opening + 6));
+
+        Assert.Contains("epochs: 0 to 1", Plan(chain.Archive, archive).Verify(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void No_block_may_be_pruned_while_the_archive_is_ahead_of_the_store()
+    {
+        using var archiver = new Archiver(ArchiveInSmallFiles(Blocks()), chain.Genesis, StoreOf(Blocks()[..9]), Epochs(), _ => { });
+
+        archiver.Step();
+
+        Assert.Equal(Height.Genesis, archiver.PrunableBelow);
+    }
+
+    /// <summary>The history that a restore gave up: it had gone on in epoch 0.</summary>
+    private List<Block> LostHistory(int length)
+    {
+        var lost = Blocks().TakeWhile(block => !block.IsOpening).SkipLast(1).ToList();
+        while (lost.Count < length)
+            lost.Add(ChildOf(lost[^1], Epoch.Genesis));
+        return lost;
     }
 
     private Block ChildOf(Block parent, Epoch epoch, Phase phase = Phase.Generic)
