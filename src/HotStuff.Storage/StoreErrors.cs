@@ -50,8 +50,8 @@ internal static class StoreErrors
         }
     }
 
-    public static StoreException Unusable(string path, Exception e) =>
-        WrongDirectory($"The data directory {path} cannot be used ({OneLine(e)}): make it a directory that this user may write.", e);
+    public static StoreException Unusable(string path, Exception e) => Full(path, e)
+        ?? WrongDirectory($"The data directory {path} cannot be used ({OneLine(e)}): make it a directory that this user may write.", e);
 
     public static StoreException Unopened(string path, RocksDbSharpException e)
     {
@@ -70,7 +70,7 @@ internal static class StoreErrors
 
         if (reason.Contains("Corruption", StringComparison.Ordinal))
             return Damaged($"The store in {path}", reason, e);
-        return WrongDirectory(
+        return Full(path, e) ?? WrongDirectory(
             $"The store in {path} cannot be opened ({reason}): check that this user may read and write all of the directory.", e);
     }
 
@@ -86,6 +86,10 @@ internal static class StoreErrors
 
     public static StoreException Unreadable(string path, Exception e) =>
         Damaged($"The store in {path}", OneLine(e), e);
+
+    private static StoreException? Full(string path, Exception e) => e.Message.Contains("No space left", StringComparison.Ordinal)
+        ? new($"The disk of {path} is full ({OneLine(e)}): free some space, and try again.", e)
+        : null;
 
     private static StoreException WrongDirectory(string message, Exception cause) => new(message, cause) { IsWrongDirectory = true };
 
