@@ -6,9 +6,7 @@ public static class QuickMembership
     /// <summary>The timeout for a silent member stays the same as in a real cluster.</summary>
     public const string Settings = """
         akka {
-          scheduler.tick-duration = 10 ms
           cluster {
-            scheduler.tick-duration = 10 ms
             periodic-tasks-initial-delay = 50 ms
             gossip-interval = 50 ms
             leader-actions-interval = 50 ms

@@ -15,6 +15,9 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
     private readonly List<Channel<T>> _watchers = [];
     private bool _isComplete;
 
+    /// <summary>Called on a watcher's thread after it has been added.</summary>
+    internal Action? WatcherAdded { get; set; }
+
     /// <summary>Whether there are watchers.</summary>
     public bool IsWatched
     {
@@ -66,6 +69,7 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
 
         try
         {
+            WatcherAdded?.Invoke();
             // ReadAllAsync would continue on the thread pool, and so leave a simulation.
             while (await watcher.Reader.WaitToReadAsync(cancellation))
             {

@@ -17,7 +17,6 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
     private IActorRef _exchange = ActorRefs.Nobody;
     private long _tick;
     private long _watchedUntil = -1;
-    private bool _running;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -32,7 +31,13 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
     internal sealed record WatchedElsewhere;
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), FrameInterval);
+    protected override void PreStart()
+    {
+        var self = Self;
+        feed.OnViewer(() => self.Tell(new ViewerArrived(), ActorRefs.NoSender));
+        if (feed.IsWatched)
+            StartFrames();
+    }
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -52,6 +57,10 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
                 break;
             case WatchedElsewhere:
                 _watchedUntil = _tick + (WatchedFor.Ticks / FrameInterval.Ticks);
+                StartFrames();
+                break;
+            case ViewerArrived:
+                StartFrames();
                 break;
             case ExchangeReady ready:
                 _exchange = ready.Exchange;
@@ -62,6 +71,12 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
         }
     }
 
+    private void StartFrames()
+    {
+        if (!Timers.IsTimerActive(nameof(Tick)))
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), FrameInterval);
+    }
+
     private void OnTick()
     {
         var here = feed.IsWatched;
@@ -70,18 +85,19 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
         if (here || _tick < _watchedUntil)
         {
             consensus.Tell(new OperatorRequest.TakeFrame());
-            _running = true;
         }
-        else if (_running)
+        else
         {
             consensus.Tell(new OperatorRequest.EndFeed());
-            _running = false;
+            Timers.Cancel(nameof(Tick));
         }
 
         _tick++;
     }
 
     private sealed record Tick;
+
+    private sealed record ViewerArrived;
 }
 
 /// <summary>
@@ -97,6 +113,8 @@ public sealed class ClusterFeed
 
     /// <summary>The frames from now on, until cancelled.</summary>
     public IAsyncEnumerable<FeedFrame> WatchAsync(CancellationToken cancellation) => _frames.WatchAsync(0, cancellation);
+
+    internal void OnViewer(Action arrived) => _frames.WatcherAdded = arrived;
 
     internal void Publish(FeedFrame frame) => _frames.Publish(frame);
 }

@@ -8,10 +8,7 @@ namespace HotStuff.Cluster;
 /// Runs the protocol's timers: handles <see cref="Effect.StartTimer"/> and <see cref="Effect.StopTimer"/>, and replies with
 /// <see cref="ReplicaEvent.TimerFired"/>. A tick carries its epoch and view, so the protocol can ignore late ones.
 /// </summary>
-/// <remarks>
-/// Akka's timers can be two scheduler ticks (40 ms) late. With short timeouts, that would add noticeably to the delay that a crashed leader
-/// causes.
-/// </remarks>
+/// <remarks>Every view restarts a timer, so the actor reuses one timer of each kind instead of Akka's, which allocate.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PacemakerActor : UntypedActor, IWithTimers
 {

@@ -1,8 +1,8 @@
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 using HotStuff.Cluster;
+using HotStuff.Network;
 
 namespace HotStuff.NodeSimulation;
 
@@ -39,48 +39,4 @@ internal sealed class AgendaExecutor(Config config, IDispatcherPrerequisites pre
 }
 
 /// <summary>Akka's scheduler on the clock of the current process.</summary>
-internal sealed class AgendaScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
-{
-    private readonly TimeProvider _time = SimulatedProcess.Current.Time;
-
-    public override TimeSpan MonotonicClock => _time.GetElapsedTime(0);
-
-    public override TimeSpan HighResMonotonicClock => MonotonicClock;
-
-    protected override DateTimeOffset TimeNow => _time.GetUtcNow();
-
-    protected override void InternalScheduleTellOnce(
-        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        InternalScheduleOnce(delay, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleTellRepeatedly(
-        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        InternalScheduleRepeatedly(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
-        InternalScheduleOnce(delay, action.Run, cancelable);
-
-    protected override void InternalScheduleRepeatedly(
-        TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
-        InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) => _ = _time.CreateTimer(
-        _ =>
-        {
-            if (cancelable?.IsCancellationRequested != true)
-                action();
-        },
-        null,
-        delay,
-        Timeout.InfiniteTimeSpan);
-
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
-        InternalScheduleOnce(
-            initialDelay,
-            () =>
-            {
-                InternalScheduleRepeatedly(interval, interval, action, cancelable);
-                action();
-            },
-            cancelable);
-}
+internal sealed class AgendaScheduler(Config config, ILoggingAdapter log) : TimerScheduler(config, log, SimulatedProcess.Current.Time);

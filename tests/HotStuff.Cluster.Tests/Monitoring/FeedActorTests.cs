@@ -1,4 +1,4 @@
-using Akka.Actor;
+using Akka.TestKit;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -6,13 +6,14 @@ namespace HotStuff.Cluster.Tests;
 public sealed class FeedActorTests : ActorTests
 {
     private readonly ClusterFeed _feed = new();
-    private readonly IActorRef _actor;
+    private readonly TestActorRef<FeedActor> _actor;
 
     public FeedActorTests() => _actor = ActorOfAsTestActorRef<FeedActor>(FeedActor.Props(_feed, TestActor));
 
     [Fact]
-    public void No_frame_is_made_without_a_watcher()
+    public void No_frame_is_made_and_no_timer_runs_without_a_watcher()
     {
+        Assert.Empty(_actor.UnderlyingActor.Timers.ActiveTimers);
         Clock.Advance(Ms(10_000));
         ExpectNoMsg(TimeSpan.Zero);
     }

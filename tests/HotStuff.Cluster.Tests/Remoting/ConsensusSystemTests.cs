@@ -158,7 +158,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     [Theory]
     [InlineData("remote.enabled-transports = [\"akka.remote.sokets\"]", "akka.remote.enabled-transports is [akka.remote.sokets]; ")]
     [InlineData("remote.enabled-transports = []", "akka.remote.enabled-transports is []; allowed: a list with akka.remote.sockets, ")]
-    [InlineData("scheduler.tick-duration = lots", "the section akka cannot be used: ")]
+    [InlineData("actor.creation-timeout = lots", "the section akka cannot be used: ")]
     public void A_mistake_in_a_nodes_akka_section_is_one_line(string line, string problem)
     {
         var settings = Settings($"akka.{line}");
