@@ -15,6 +15,10 @@ internal static class CommonOptions
 
     public static Option<string?> Json() => NewOption.OptionalText("--json", "Writes the result as JSON to a file", "FILE");
 
+    /// <summary>The variant of a new chain. <c>fast</c> is not the default, because one hung replica slows it down tenfold.</summary>
+    public static Option<string> Protocol() =>
+        NewOption.Choice("--protocol", "The protocol variant", "hotstuff2", [.. ProtocolRules.Names]);
+
     public static void MakeDirectory(string option, string path)
     {
         try

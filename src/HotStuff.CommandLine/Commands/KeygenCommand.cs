@@ -14,7 +14,7 @@ internal sealed class KeygenCommand : HostCommand
     private readonly Option<int> _replicas = NewOption.Integer("--replicas", "The number of replicas", 4, 1, Committee.MaxSize);
     private readonly Option<string> _signatures = NewOption.Choice(
         "--signatures", "The signature scheme", "ed25519", [.. SignatureSuites.Names]);
-    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _protocol = CommonOptions.Protocol();
     private readonly Option<string> _leaders = NewOption.Choice(
         "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");

@@ -17,8 +17,7 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
     public Option<string> Signatures { get; } =
         NewOption.Choice("--signatures", "The signature scheme", "ed25519", [.. SignatureSuites.Names]);
 
-    public Option<string> Protocol { get; } =
-        NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    public Option<string> Protocol { get; } = CommonOptions.Protocol();
 
     public Option<string> Leaders { get; } =
         NewOption.Choice("--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);

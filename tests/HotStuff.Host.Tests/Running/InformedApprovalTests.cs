@@ -83,7 +83,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
     [Fact]
     public async Task A_script_that_names_the_reviewed_digest_signs_no_other_file()
     {
-        var reviewed = NextEpoch.Draft(First, protocol: "hotstuff2");
+        var reviewed = NextEpoch.Draft(First, protocol: "chained");
         NextEpoch.Draft(First, protocol: "basic").Save(Draft);
 
         (await ApproveAsync("--digest", $"{reviewed.Digest}")).FailedWith(1);
@@ -103,7 +103,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
 
         Assert.Equal(0, await AnswerAsync(line, "yes", swaps: true));
         var signed = NextEpoch.Load(Draft);
-        Assert.Equal(("hotstuff2", null), (signed.Configuration.Protocol, signed.Problem(First)));
+        Assert.Equal(("chained", null), (signed.Configuration.Protocol, signed.Problem(First)));
     }
 
     [TerminalFact]
@@ -145,9 +145,9 @@ public sealed class InformedApprovalTests : IAsyncLifetime
     /// <summary>Answers the question about a draft, optionally after replacing the file. Returns the exit code.</summary>
     private async Task<int> AnswerAsync(string line, string answer, bool swaps)
     {
-        NextEpoch.Draft(First, protocol: "hotstuff2").Save(Draft);
+        NextEpoch.Draft(First, protocol: "chained").Save(Draft);
         using var terminal = TerminalProcess.Start(120, 40, $"exec hotstuff {line}");
-        await Processes.LineWithAsync(terminal.StandardOutput, "protocol: chained -> hotstuff2");
+        await Processes.LineWithAsync(terminal.StandardOutput, "protocol: hotstuff2 -> chained");
         if (swaps)
             NextEpoch.Draft(First, protocol: "basic").Save(Draft);
         await terminal.StandardInput.WriteAsync($"{answer}\r");

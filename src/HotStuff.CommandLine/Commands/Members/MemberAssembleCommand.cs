@@ -13,7 +13,7 @@ internal sealed class MemberAssembleCommand : HostCommand
     };
 
     private readonly Option<string?> _chain = NewOption.OptionalText("--chain", "The chain's name", "NAME");
-    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _protocol = CommonOptions.Protocol();
     private readonly Option<string> _leaders = NewOption.Choice(
         "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
 

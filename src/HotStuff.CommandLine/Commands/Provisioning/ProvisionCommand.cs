@@ -38,7 +38,7 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<string> _signatures = NewOption.Choice(
         "--signatures", "The signature scheme, which cannot be changed later", "ed25519", [.. SignatureSuites.Names]);
 
-    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _protocol = CommonOptions.Protocol();
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
