@@ -7,6 +7,8 @@ namespace HotStuff.StateMachine;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedBuffer : IBufferWriter<byte>
 {
+    // Most uses write little, and each few large arrays cause a full garbage collection.
+    private const int FirstSegmentBytes = 32 * 1024;
     private const int SegmentBytes = 1024 * 1024;
 
     private readonly List<ReadOnlyMemory<byte>> _full = [];
@@ -55,7 +57,7 @@ public sealed class SegmentedBuffer : IBufferWriter<byte>
             return;
         if (_used > 0)
             _full.Add(_current.AsMemory(0, _used));
-        _current = new byte[Math.Max(SegmentBytes, needed)];
+        _current = new byte[Math.Max(_current.Length == 0 ? FirstSegmentBytes : SegmentBytes, needed)];
         _used = 0;
     }
 

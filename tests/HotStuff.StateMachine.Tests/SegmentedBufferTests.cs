@@ -9,6 +9,9 @@ public sealed class SegmentedBufferTests
     public void Nothing_written_is_an_empty_sequence() => Assert.True(new SegmentedBuffer().Written.IsEmpty);
 
     [Fact]
+    public void A_short_snapshot_stays_off_the_large_object_heap() => Assert.InRange(new SegmentedBuffer().GetSpan(8).Length, 8, 80_000);
+
+    [Fact]
     public void Pieces_of_any_size_are_read_back_unchanged() =>
         Gen.Int[0, 700_000].Array[1, 12].Sample(
             sizes =>
