@@ -20,8 +20,8 @@ internal sealed class Restoration(Backup backup)
     /// <summary>Receives the offset that has been read.</summary>
     public Action<long> Progress { get; init; } = _ => { };
 
-    /// <summary>Whether a record is that of a restored chain, whose replicas do not know what they signed in its epoch.</summary>
-    public static bool IsOfLostChain(SafetyRecord? record) => record?.Floor >= Salvage.FirstView;
+    /// <summary>The epoch in which the replicas of a restored chain do not know what they signed; null for other records.</summary>
+    public static Epoch? LostEpochOf(SafetyRecord? record) => record?.Floor >= Salvage.FirstView ? record.Epoch : null;
 
     /// <summary>Throws if a restore into this data directory was interrupted. A replica would otherwise start from a part of it.</summary>
     public static void RequireFinished(string directory)

@@ -29,16 +29,19 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private CheckpointCertificate? _last;
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
+    private readonly Epoch? _lostEpoch;
 
     private SnapshotActor(SnapshotSetup setup)
     {
         _setup = setup;
+        // Read it once, because consensus replaces the record before this actor learns of the next epoch.
+        _lostEpoch = Restoration.LostEpochOf(setup.Store.LoadRecord());
         _shares = new CheckpointShares(setup.Committee.Quorum);
         _pieces = new SnapshotPieces(setup.Store.Snapshots, setup.LimitsIn, _log);
         _last = setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Certificate;
         // Resume a snapshot that was still uncertified at shutdown.
         if (setup.Store.Snapshots.All is [.., { Certificate: null } taken] && taken.Height <= setup.Store.CommittedHeight
-            && MaySign(setup.Store.FindCommitted(taken.Height)?.Epoch)
+            && MaySign(setup.Store.FindCommitted(taken.Height))
             && (_own = Sign(taken.Manifest)) is not null)
         {
             _shares.Add(_own);
@@ -107,7 +110,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         var (wantsMore, whole) = _pieces.Write(piece);
         if (whole is null)
             return !wantsMore;
-        if (MaySign(piece.Block.Epoch) && (_own = Sign(whole)) is not null)
+        if (MaySign(piece.Block) && (_own = Sign(whole)) is not null)
         {
             _shares.Add(_own);
             BroadcastShare();
@@ -118,12 +121,12 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Whether this replica signs a checkpoint of that epoch. Only the epoch's own validators do, while it is the current one.
-    /// After a restore of the whole chain, the replica may have signed another checkpoint at the same height.
+    /// Whether this replica signs a checkpoint of that block. Only the validators of its epoch do, while that is the current one.
+    /// After a salvage or a restore of the whole chain, the replica may have signed another checkpoint at the same height.
     /// </summary>
-    private bool MaySign(Epoch? epoch) =>
-        epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica)
-        && !Restoration.IsOfLostChain(_setup.Store.LoadRecord());
+    private bool MaySign(Block? block) =>
+        block?.Epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica)
+        && block.Epoch != _lostEpoch && block.View < Salvage.FirstView;
 
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)

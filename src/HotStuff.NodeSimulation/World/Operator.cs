@@ -125,8 +125,8 @@ internal sealed class Operator
         var statuses = new List<NodeStatus?>();
         foreach (var node in Validators.Where(node => !node.IsByzantine))
             statuses.Add(await node.StatusAsync(_process));
-        var highest = statuses.Where(status => status?.Epoch == Current.Epoch)
-            .Select(status => status!.HighestCertified)
+        var highest = statuses.Select(status => status?.HighestCertified)
+            .Where(certificate => certificate?.Statement.Epoch == Current.Epoch)
             .MaxBy(certificate => certificate?.Step);
         var view = Consensus.Salvage.ViewAt(_process.Time.GetUtcNow());
         if (highest is not null)

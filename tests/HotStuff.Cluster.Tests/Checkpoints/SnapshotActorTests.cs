@@ -51,6 +51,32 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
+    public void A_restored_replica_signs_no_checkpoint_of_the_lost_epoch_even_when_consensus_has_left_it()
+    {
+        var first = Block.GenesisCertificate(Validators.Genesis.ChainId);
+        _store.Persist(SafetyRecord.Initial(first) with { Floor = Salvage.FirstView });
+        var actor = Start();
+        _store.Persist(SafetyRecord.Initial(first with { Statement = first.Statement with { Epoch = Epoch.Genesis.Next } }));
+
+        Take(10, actor);
+
+        Assert.Single(_store.Snapshots.All);
+        _peers[1].ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public void A_replica_that_missed_a_restore_signs_no_checkpoint_of_the_salvage()
+    {
+        var lost = _blocks[9];
+        var salvage = Block.Create(Validators.Genesis.ChainId, lost.Epoch, Salvage.FirstView, lost.Height, lost.Proposer, lost.Justify, []);
+
+        _actor.Tell(new SnapshotActor.Taken(salvage, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
+
+        Assert.Single(_store.Snapshots.All);
+        _peers[1].ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
     public void A_quorum_of_shares_makes_a_valid_certificate_in_any_order_of_arrival()
     {
         _actor.Tell(ShareOf(1, 10));
