@@ -29,6 +29,8 @@ internal static class KnownBounds
             (32_768, ["DigestCache._young", "DigestCache._old"]),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
             (settings.Gateway.MaxConnections + 64, ["ConnectionLimit._slots"]),
+            // The limit is in bytes, and the queued frames are batches and blocks.
+            (settings.Consensus.MaxQueuedBytes / 64, ["PeerSendQueue._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),
             (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting"]),
         ];
