@@ -3,7 +3,8 @@ using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Typed;
 
-var builder = WebApplication.CreateBuilder(args);
+// To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
+var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 
 // For a first try: the keys of a chain with one replica. "hotstuff keygen" makes those of more.
 if (builder.Environment.IsDevelopment() && !File.Exists("genesis.json"))

@@ -31,6 +31,9 @@ public sealed class SampleProcess : IDisposable
         _errors = _process.StandardError.ReadToEndAsync();
     }
 
+    /// <summary>The process id.</summary>
+    public int Id => _process.Id;
+
     /// <summary>Reads lines until one contains a text; fails when there is none.</summary>
     public async Task<string> LineWithAsync(string text)
     {
