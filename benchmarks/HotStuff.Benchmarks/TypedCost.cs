@@ -8,7 +8,7 @@ using HotStuff.Typed;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// <c>typed</c>: a replica's time for a typed command that changes one of 10,000 rows, alternating with an increment in the key-value store.
+/// <c>typed</c>: a replica's CPU time for a typed command that changes one of 10,000 rows, alternating with an increment in the key-value store.
 /// Time advances as at 5,000 commands/s, so after the first rounds each command also drops an old response and an old change.
 /// </summary>
 internal static class TypedCost
@@ -41,21 +41,29 @@ internal static class TypedCost
                 $"typed {Time(typed, records, times):0.00} us, bytes {Time(bytes, increments, times):0.00} us; the client writes one in {written:0.00} us"));
         }
 
+        Console.WriteLine($"the heap has {GC.GetTotalMemory(forceFullCollection: true) >> 20} MiB");
+        GC.KeepAlive(typed);
         return 0;
     }
 
     private static double Time(IStateMachine machine, byte[][] commands, DateTimeOffset[] times)
     {
-        var (result, started) = (new ArrayBufferWriter<byte>(), Stopwatch.GetTimestamp());
+        var (result, started) = (new ArrayBufferWriter<byte>(), Environment.CpuUsage.TotalTime);
         for (var i = 0; i < commands.Length; i++)
         {
             result.ResetWrittenCount();
-            machine.Apply(new CommandContext { Height = new Height(times[i].ToUnixTimeMilliseconds()), Time = times[i] }, commands[i], result);
+            var context = new CommandContext
+            {
+                Height = new Height(times[i].ToUnixTimeMilliseconds()),
+                Time = times[i],
+                TypedFormat = ProtocolLimits.LatestTypedFormat,
+            };
+            machine.Apply(context, commands[i], result);
             if (result.WrittenSpan[0] > 1)
                 throw new InvalidOperationException($"command {i} was refused");
         }
 
-        return Stopwatch.GetElapsedTime(started).TotalMicroseconds / commands.Length;
+        return (Environment.CpuUsage.TotalTime - started).TotalMicroseconds / commands.Length;
     }
 
     private sealed record Add(string Name, long Number) : ICommand<Sum>;
