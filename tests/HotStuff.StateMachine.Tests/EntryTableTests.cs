@@ -74,6 +74,25 @@ public sealed class EntryTableTests
         Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Entries, 116, 116 + 70);
     }
 
+    [Fact]
+    public void Two_queues_of_different_lengths_waste_no_memory_and_leave_no_garbage()
+    {
+        var (table, value, allocated) = (new EntryTable(), new byte[2_000], 0L);
+        for (var i = 0; i < 40_000; i++)
+        {
+            if (i == 20_000)
+                allocated = GC.GetAllocatedBytesForCurrentThread();
+            table.Put([0, (byte)'j', .. KeyOf(i)], value);
+            table.Put([0, (byte)'g', .. KeyOf(i)], value);
+            table.Remove([0, (byte)'j', .. KeyOf(i - 5_000)]);
+            table.Remove([0, (byte)'g', .. KeyOf(i - 15_000)]);
+        }
+
+        // The values have 40 MB, and the second half of the loop writes 80 MB.
+        Assert.InRange(table.Bytes, 40_000_000, 45_000_000);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, 20_000_000);
+    }
+
     private static byte[]? ValueOf(EntryTable table, int key) => table.TryFind(KeyOf(key), out var entry) ? entry.Value.ToArray() : null;
 
     private static byte[] KeyOf(int key) => [(byte)(key >> 16), (byte)(key >> 8), (byte)key];

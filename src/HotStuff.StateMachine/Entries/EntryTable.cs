@@ -71,6 +71,15 @@ internal sealed class EntryTable
         Free(address, record.Length);
     }
 
+    public void Clear()
+    {
+        for (var id = 0; Count > 0; id++)
+        {
+            if (_addresses[id] >= 0)
+                Remove(this[id].Key);
+        }
+    }
+
     /// <summary>Opens a cursor over the entries and the tombstones. Each cursor needs a new seek after each change.</summary>
     public IEntryCursor OpenCursor() => new MergedCursor(_live.OpenCursor(), _removals.OpenCursor());
 
@@ -92,6 +101,14 @@ internal sealed class EntryTable
         hash.AddBytes(key);
         return hash.ToHashCode();
     }
+
+    // A typed state has two queues that drop their entries at different ages: stored responses and the change feed.
+    private static int LaneOf(ReadOnlySpan<byte> key) => key switch
+    {
+        [0, (byte)'g', ..] => 1,
+        [0, (byte)'j', ..] => 2,
+        _ => 0,
+    };
 
     private OrderedIds OrderOf(bool isRemoval) => isRemoval ? _removals : _live;
 
@@ -117,7 +134,7 @@ internal sealed class EntryTable
         if (old != None && record.TryOverwrite(value, isRemoval))
             return;
         var id = old != None ? record.Id : NewId();
-        var address = _addresses[id] = _records.Allocate(EntryRecord.LengthOf(key, value));
+        var address = _addresses[id] = _records.Allocate(EntryRecord.LengthOf(key, value), LaneOf(key));
         new EntryRecord(_records[address]).Write(id, key, value, isRemoval);
         if (old != None)
         {
@@ -170,7 +187,7 @@ internal sealed class EntryTable
             var record = new EntryRecord(rest);
             if (_addresses[record.Id] == address)
             {
-                var moved = _addresses[record.Id] = _records.Allocate(record.Length);
+                var moved = _addresses[record.Id] = _records.Allocate(record.Length, LaneOf(record.Key));
                 rest[..record.Length].CopyTo(_records[moved]);
                 _byKey.Move(HashOf(record.Key), address, moved);
                 _records.Free(address, record.Length);

@@ -3,8 +3,13 @@ namespace HotStuff.StateMachine;
 /// <summary>The store as one command or query sees it. Changes are buffered in an overlay until the command has succeeded.</summary>
 internal sealed class CommandStore(EntryStore store) : IStateStore
 {
+    // Creating an overlay costs more than the writes of a typical command, so a small one is reused.
+    private const int MaxReusedEntries = 32;
+    private const int MaxReusedBytes = 64 * 1024;
+
     private Use _use;
     private EntryTable? _changes;
+    private EntryTable? _emptied;
 
     // All scans share one cursor, which is closed when the command ends. An abandoned scan would otherwise pin database files.
     private IEntryCursor? _cursor;
@@ -37,7 +42,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             if (_changes is null)
                 CloseCursor();
             _position = null;
-            return _changes ??= new EntryTable();
+            return _changes ??= _emptied ?? new EntryTable();
         }
     }
 
@@ -126,6 +131,10 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     public void Undo()
     {
         CloseCursor();
+        if (_changes is null)
+            return;
+        _emptied = _changes is { Count: <= MaxReusedEntries, Bytes: <= MaxReusedBytes } ? _changes : null;
+        _emptied?.Clear();
         _changes = null;
     }
 
