@@ -52,6 +52,33 @@ public sealed class StoredResponseTests
     }
 
     [Fact]
+    public void The_response_of_an_unnamed_command_is_one_entry_until_a_minute_after_its_deadline()
+    {
+        byte[] late = Command(1, "Order", Order, Start + 9), early = Command(2, "Order", Order, Start);
+        _office.Run(late, format: 2);
+        _office.Run(early, format: 2);
+        Assert.Equal("cggjju", InternalEntries());
+
+        Assert.Equal("\02"u8, _office.Run(early, Start + 60_000, format: 2, session: 2));
+        Assert.Equal((byte)AnswerKind.OutOfTime, _office.Run(early, Start + 60_001, format: 2)[0]);
+        Assert.Equal("\01"u8, _office.Run(late, Start + 60_009, format: 2));
+        _office.Run(Envelope.Tick, Start + 60_010, format: 2);
+        Assert.Equal("cjj", InternalEntries());
+
+        string InternalEntries() => string.Concat(_office.EntriesOf().Where(entry => entry.Key[0] == 0).Select(entry => (char)entry.Key[1]));
+    }
+
+    [Fact]
+    public void A_copy_of_an_unnamed_command_from_another_caller_does_not_get_its_response()
+    {
+        var command = Command(1, "Order", Order);
+
+        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann"), format: 2));
+        Assert.Equal("\02"u8, _office.Run(command, grant: Grant("bob"), format: 2));
+        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann"), format: 2));
+    }
+
+    [Fact]
     public void An_authority_gains_no_room_by_issuing_names()
     {
         for (var name = 0; name < 2_000; name++)

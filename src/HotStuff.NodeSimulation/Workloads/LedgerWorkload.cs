@@ -266,8 +266,8 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         _ = World.Chain.Replay(ledger).Last();
         using var entry = ((IStoredMachine)ledger).Store.Entries.OpenCursor();
         var responses = 0;
-        for (entry.Seek([0, (byte)OwnEntry.Response], [0, (byte)OwnEntry.Response + 1]); entry.IsValid; entry.Next())
-            responses++;
+        for (entry.Seek([0], [1]); entry.IsValid; entry.Next())
+            responses += (OwnEntry)entry.Key[1] is OwnEntry.Response or OwnEntry.UnnamedResponse ? 1 : 0;
         if (responses > _lastId)
             World.Fail(Checks.Bounded, $"the state has {responses} responses after {_lastId} valid requests");
     }

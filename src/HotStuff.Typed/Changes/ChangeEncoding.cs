@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using System.Text.Json;
 using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
@@ -34,7 +33,6 @@ internal sealed class ChangeEncoding(Declarations declarations)
     private const int BlockBytes = 8;
 
     private readonly ArrayBufferWriter<byte> _rows = new();
-    private readonly ArrayBufferWriter<byte> _key = new();
 
     public static long HeightOf(ReadOnlySpan<byte> change) => BinaryPrimitives.ReadInt64BigEndian(HeightAndTimeOf(change));
 
@@ -208,11 +206,10 @@ internal sealed class ChangeEncoding(Declarations declarations)
         return true;
     }
 
-    private ReadOnlySpan<byte> JsonOf(KeyFormat format, ReadOnlySpan<byte> key)
+    private static byte[] JsonOf(KeyFormat format, ReadOnlySpan<byte> key)
     {
-        _key.ResetWrittenCount();
-        using (var json = new Utf8JsonWriter(_key, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance }))
-            format.WriteJson(ref key, json);
-        return _key.WrittenSpan;
+        using var json = JsonBuffer.Rent();
+        format.WriteJson(ref key, json.Writer);
+        return json.ToArray();
     }
 }

@@ -9,13 +9,22 @@ namespace HotStuff.Typed;
 /// <summary>Digests that tell a retry from another command with the same request id.</summary>
 internal static class Fingerprint
 {
-    public const int ShortBytes = 16;
+    private const int ShortBytes = 16;
+
+    // Creating a context takes longer than hashing a call.
+    [ThreadStatic]
+    private static IncrementalHash? _hash;
 
     /// <summary>
     /// A client that finds two commands with one fingerprint gets a receipt for the second with the response of the first. So format 2
     /// keeps the whole digest.
     /// </summary>
-    public static byte[] OfBytes(ReadOnlySpan<byte> call) => SHA256.HashData(call);
+    public static byte[] OfBytes(ReadOnlySpan<byte> call)
+    {
+        var hash = _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(call);
+        return hash.GetHashAndReset();
+    }
 
     public static byte[] InFormat1(ReadOnlySpan<byte> call) => OfBytes(call)[..ShortBytes];
 

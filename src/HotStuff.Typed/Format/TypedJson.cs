@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
@@ -20,9 +19,6 @@ internal static class TypedJson
 
     private static readonly JsonSerializerOptions Lenient = new(In(Latest)) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
-    // The depth is the reader's limit, so that every row that is written can be read.
-    private static readonly JsonWriterOptions Format2 = new() { Encoder = Utf8TextEncoder.Instance, SkipValidation = true, MaxDepth = 64 };
-
     public static JsonSerializerOptions In(int version) => ByVersion.GetOrAdd(version, Create);
 
     /// <summary>Format 1 escapes text beyond ASCII, and the special characters of HTML. Format 2 writes them as UTF-8.</summary>
@@ -30,10 +26,9 @@ internal static class TypedJson
     {
         if (!isFormat2)
             return JsonSerializer.SerializeToUtf8Bytes(value, type);
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(bytes, Format2))
-            JsonSerializer.Serialize(writer, value, type);
-        return bytes.WrittenSpan.ToArray();
+        using var json = JsonBuffer.Rent();
+        JsonSerializer.Serialize(json.Writer, value, type);
+        return json.ToArray();
     }
 
     /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>

@@ -19,7 +19,7 @@ internal record struct Clock
     /// <summary>No timer is due earlier. Storing it saves most commands a scan.</summary>
     public long NextTimer { get; set; }
 
-    /// <summary>The time at which the next stored response expires.</summary>
+    /// <summary>The time at which the next stored response with an expiry entry expires.</summary>
     public long NextExpiry { get; set; }
 
     /// <summary>The number of the last change.</summary>
@@ -55,6 +55,9 @@ internal record struct Clock
     /// <summary>The size of the changes at that height.</summary>
     public long LastHeightBytes { get; set; }
 
+    /// <summary>No stored response of an unnamed command has an earlier deadline.</summary>
+    public long NextDeadline { get; set; }
+
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
 
     public static Clock Read(EntryStore store)
@@ -81,12 +84,13 @@ internal record struct Clock
             BurstBytes = from.Int64(),
             LastHeight = from.Int64(),
             LastHeightBytes = from.Int64(),
+            NextDeadline = from.Int64(),
         };
     }
 
     public readonly void Write(EntryStore store)
     {
-        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (6 * 8)];
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8)];
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
@@ -94,6 +98,7 @@ internal record struct Clock
         {
             writer.Byte(2);
             Write(ref writer, [Format1ResponsesUntil, WritingResponseBytes, OtherResponseBytes, BurstBytes, LastHeight, LastHeightBytes]);
+            writer.Int64(NextDeadline);
         }
 
         store.Put(Key, bytes[..writer.Length]);

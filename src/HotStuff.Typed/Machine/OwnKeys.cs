@@ -7,6 +7,7 @@ internal enum OwnEntry : byte
 {
     Clock = (byte)'c',
     Expiry = (byte)'e',
+    UnnamedResponse = (byte)'g',
     Index = (byte)'i',
     Change = (byte)'j',
     Format1Response = (byte)'r',
@@ -41,6 +42,20 @@ internal static class OwnKeys
     public static long NumberOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[2..]);
 
     public static ReadOnlySpan<byte> RestOf(byte[] key) => key.AsSpan(HeadBytes);
+
+    /// <summary>Lists some keys with numbers from <paramref name="first"/> to below a limit, and the number of the next key.</summary>
+    public static (List<byte[]> Keys, long Next) Between(EntryStore store, OwnEntry kind, long first, long limit, int maxKeys)
+    {
+        var keys = new List<byte[]>(maxKeys);
+        using var cursor = store.Entries.OpenCursor();
+        for (cursor.Seek(Of(kind, first), [0, (byte)(kind + 1)]); ; cursor.Next())
+        {
+            var next = cursor.IsValid ? NumberOf(cursor.Key) : Clock.Never;
+            if (next >= limit || keys.Count == maxKeys)
+                return (keys, next);
+            keys.Add(cursor.Key.ToArray());
+        }
+    }
 
     /// <summary>
     /// Finds the first key of the same kind at or after the given key, and its number. Starting at that key skips the tombstones of deleted

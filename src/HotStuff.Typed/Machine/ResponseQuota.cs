@@ -19,9 +19,6 @@ internal sealed class ResponseQuota(EntryStore store)
     private const int OtherPoolDivisor = 16;
     private const int ReceiptHeadBytes = 1 + 4;
 
-    // The approximate memory overhead of a response's two entries.
-    private const int EntryBytes = 128;
-
     /// <summary>
     /// A caller may use as much as it leaves free for the others. So one caller gets half of a pool, and the next half of the rest.
     /// </summary>
@@ -38,16 +35,22 @@ internal sealed class ResponseQuota(EntryStore store)
     /// <summary>Charges a response. Returns the receipt for <see cref="Refund"/>: the pool (1), the bytes (4) and the accounts.</summary>
     public byte[] Charge(ResponsePool pool, Requester requester, int bytes, ref Clock clock)
     {
-        byte[] receipt = [(byte)pool, 0, 0, 0, 0, .. requester.Accounts];
-        BinaryPrimitives.WriteInt32BigEndian(receipt.AsSpan(1), EntryBytes + bytes);
+        var receipt = new byte[ReceiptHeadBytes + requester.Accounts.Length];
+        receipt[0] = (byte)pool;
+        requester.Accounts.CopyTo(receipt, ReceiptHeadBytes);
+        BinaryPrimitives.WriteInt32BigEndian(receipt.AsSpan(1), bytes);
         Count(receipt, 1, ref clock);
         return receipt;
     }
 
     public void Refund(byte[] receipt, ref Clock clock) => Count(receipt, -1, ref clock);
 
-    private static byte[] KeyOf(ResponsePool pool, ReadOnlySpan<byte> accounts) =>
-        [0, (byte)OwnEntry.Usage, (byte)pool, .. accounts[..Requester.AccountBytes]];
+    private static byte[] KeyOf(ResponsePool pool, ReadOnlySpan<byte> accounts)
+    {
+        // With more than three parts, the compiler would build the key in a growing list.
+        ReadOnlySpan<byte> prefix = [0, (byte)OwnEntry.Usage, (byte)pool];
+        return [.. prefix, .. accounts[..Requester.AccountBytes]];
+    }
 
     private void Count(byte[] receipt, int sign, ref Clock clock)
     {

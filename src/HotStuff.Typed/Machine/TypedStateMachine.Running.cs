@@ -172,10 +172,8 @@ public abstract partial class TypedStateMachine
         var read = TryRead(command.Body, isQuery: false);
         var requester = Requester.Of(_context);
         // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
-        var fingerprint = command.Kind == RequestKind.NamedCommand && read is var (handler, _)
-            ? MeaningOf(command.Body.ToArray(), handler)
-            : Fingerprint.OfBytes(command.Body);
-        var key = StoredResponses.KeyOf(command, requester, fingerprint);
+        var fingerprint = command.Kind == RequestKind.NamedCommand ? MeaningOf(command.Body.ToArray(), read?.Handler) : [];
+        var key = StoredResponses.KeyOf(command, requester);
         if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request) ?? StoredResponses.CheckDeadline(command, _clock))
             is { } known)
         {
@@ -195,12 +193,13 @@ public abstract partial class TypedStateMachine
             return [(byte)AnswerKind.NotStored, .. answer];
         }
 
-        _responses.Add(command, key, [.. fingerprint, .. answer], pool, requester, ref _clock);
+        _responses.Add(command, key, fingerprint, answer, pool, requester, ref _clock);
         return answer;
     }
 
-    private byte[] MeaningOf(byte[] call, Handler handler) =>
-        TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(RulesVersion).Request)) ?? Fingerprint.OfBytes(call);
+    private byte[] MeaningOf(byte[] call, Handler? handler) =>
+        (handler is null ? null : TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(RulesVersion).Request)))
+        ?? Fingerprint.OfBytes(call);
 
     /// <summary>Finds a response from before the migration. The retry may have UTF-8 where the first attempt had escapes.</summary>
     private byte[]? FindInFormat1(in Envelope command, object? record)
