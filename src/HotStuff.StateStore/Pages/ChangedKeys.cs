@@ -15,6 +15,7 @@ internal sealed class ChangedKeys
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
     private Height _since;
+    private long _bytes;
 
     /// <summary>Forgets the changes up to a height.</summary>
     public void Forget(Height upTo)
@@ -22,6 +23,7 @@ internal sealed class ChangedKeys
         lock (_gate)
         {
             _runs.RemoveAll(run => run.Height <= upTo);
+            _bytes = _runs.Sum(run => (long)run.Keys.Length);
             _since = upTo > _since ? upTo : _since;
         }
     }
@@ -32,6 +34,7 @@ internal sealed class ChangedKeys
         lock (_gate)
         {
             _runs.Clear();
+            _bytes = 0;
             _since = height;
         }
     }
@@ -47,7 +50,8 @@ internal sealed class ChangedKeys
         {
             if (changes.Count > 0)
                 _runs.Add(new Run(height, changes.Count, keys.WrittenSpan.ToArray()));
-            if (_runs.Count > MaxBatches || _runs.Sum(run => (long)run.Keys.Length) > MaxBytes)
+            _bytes += keys.WrittenCount;
+            if (_runs.Count > MaxBatches || _bytes > MaxBytes)
                 Reset(height);
         }
     }
