@@ -47,4 +47,7 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
 
     /// <summary>An authority revokes only its own grants, and has its own share of the client table.</summary>
     public bool SeparatesAuthorities => typedFormat >= 2;
+
+    /// <summary>The snapshot interval counts the work of typed commands as well as their bytes.</summary>
+    public bool WeighsCommands => typedFormat >= 2;
 }

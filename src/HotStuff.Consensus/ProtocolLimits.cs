@@ -28,7 +28,9 @@ public sealed record ProtocolLimits
     /// <summary>Blocks between snapshots, 16 to 1,000,000,000.</summary>
     public int SnapshotBlocks { get; init; } = 10_000;
 
-    /// <summary>Payload bytes that trigger an earlier snapshot, 64 KiB to 1 GiB.</summary>
+    /// <summary>
+    /// Payload bytes that trigger an earlier snapshot, 64 KiB to 1 GiB. In typed format 2, a typed command counts 128 bytes more.
+    /// </summary>
     public int SnapshotBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>Bytes of results kept for retried commands, 1 MiB to 1 GiB; null for the size of 64 full blocks.</summary>

@@ -54,6 +54,9 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
 
     EntryStore IStoredMachine.Store => _store;
 
+    // A typed command takes about as long as 128 bytes of short key-value commands.
+    int IStoredMachine.CommandWeight => 128;
+
     MachineViews IInspectedMachine.Views => _views;
 
     internal CommandStore State { get; }

@@ -133,6 +133,8 @@ public sealed partial class ReplicatedState
         _digest = null;
         foreach (var segment in block.Segments)
             _bytesSinceSnapshot += segment.Encoded.Length;
+        if (_limits.Format.WeighsCommands && Stored is { } stored)
+            _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
         _clients.Observer = Observer;
         var results = new SegmentResults[block.Segments.Count];
         var room = (long)ClientTable.MaxLongBytes;

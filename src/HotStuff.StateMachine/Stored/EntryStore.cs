@@ -8,6 +8,12 @@ internal interface IStoredMachine
 {
     EntryStore Store { get; }
 
+    /// <summary>
+    /// The bytes that each command adds to the snapshot interval besides its own, for the time that it takes to execute again. All replicas
+    /// must agree on it, so it must never change.
+    /// </summary>
+    int CommandWeight => 0;
+
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 
