@@ -226,8 +226,16 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         }
         finally
         {
-            _shutdown.SetSteps(background.DisposeAsync, _clientPort.CloseAsync, _ops.LeaveAsync, _actors.StopAsync, CloseStoresAsync);
+            _shutdown.SetSteps(
+                background.DisposeAsync, _clientPort.CloseAsync, _ops.LeaveAsync, _actors.StopAsync, SaveStateAsync, CloseStoresAsync);
         }
+    }
+
+    private ValueTask SaveStateAsync()
+    {
+        if (_shutdown.IsClean && _settings.Durability != Durability.Memory)
+            _actors.SaveState();
+        return ValueTask.CompletedTask;
     }
 
     private ValueTask CloseStoresAsync()

@@ -34,6 +34,10 @@ internal sealed class HeapState(ReplicatedState state, ChainId chain, ISnapshotS
     {
     }
 
+    public void SaveForRestart()
+    {
+    }
+
     public void ThrowIfFailed()
     {
     }

@@ -28,6 +28,9 @@ internal interface IStateBackend : IDisposable
     /// <summary>Begins the snapshot after the last block.</summary>
     SnapshotSource BeginSnapshot(CancellationToken cancellation);
 
+    /// <summary>Saves the state if that spares the next startup a long replay. Call it after all actors have stopped cleanly.</summary>
+    void SaveForRestart();
+
     /// <summary>Null if computing the digest would hold up commands for long.</summary>
     Digest? Digest();
 

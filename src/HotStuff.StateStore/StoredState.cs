@@ -7,7 +7,8 @@ namespace HotStuff.StateStore;
 /// Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that database.
 /// </summary>
 /// <remarks>
-/// A state on disk always has a database. A state in memory has one only for incremental snapshots, and reads it only at startup.
+/// A state on disk always has a database. A state in memory has one only for incremental snapshots, or from a clean stop to the next
+/// start, and reads it only at startup.
 /// </remarks>
 internal sealed class StoredState : IStateBackend
 {
@@ -18,6 +19,18 @@ internal sealed class StoredState : IStateBackend
 
     // A digest takes a scan of all entries, during which commands wait.
     private const long MaxDigestBytes = 32 * 1024 * 1024;
+
+    // Replaying a byte of commands takes about as long as saving this many bytes of entries.
+    private const int SavedBytesPerReplayedByte = 16;
+
+    // Creating a database takes about as long as replaying this many bytes of commands.
+    private const int DatabaseWeight = 1024 * 1024;
+
+    // Saving an entry takes as long as this many more bytes would.
+    private const int EntryWeight = 128;
+
+    // A larger state in memory could not be saved within the time that a host allows for a shutdown.
+    private const long MaxSavedBytes = 512 * 1024 * 1024;
 
     private readonly Setup _setup;
     private readonly EntryStore _entries;
@@ -34,6 +47,10 @@ internal sealed class StoredState : IStateBackend
     private OverlayEntries? _overlay;
     private volatile ExceptionDispatchInfo? _failure;
     private bool _isSuspect;
+    private volatile bool _isDistrusted;
+
+    // The last block that was executed to its end. If the state has a later one, a command has thrown.
+    private Block? _completed;
 
     public StoredState(Setup setup)
     {
@@ -98,11 +115,15 @@ internal sealed class StoredState : IStateBackend
                 AddDatabase();
             this.RestoreNewest(_setup.Store.Snapshots, committed);
         }
+        else if (_overlay is null)
+        {
+            DeleteLive();
+        }
 
         if (_isSuspect)
         {
             _setup.Runtime.Reached(RarePath.DamagedStateDistrusted);
-            disk.IsSuspect = _isSuspect = false;
+            disk.IsSuspect = _isSuspect = _isDistrusted = false;
         }
 
         if (disk.Names.Count > 0)
@@ -115,6 +136,7 @@ internal sealed class StoredState : IStateBackend
     public void AfterBlock(Block block)
     {
         ThrowIfFailed();
+        _completed = block;
         if (!block.IsEmpty)
             _pace.NoteCommands();
         _readAhead?.Follow(block.Height);
@@ -179,7 +201,21 @@ internal sealed class StoredState : IStateBackend
         _checkpointThread.Run(Checkpoints.DropSources);
     }
 
-    public void Distrust() => _setup.Disk.IsSuspect = true;
+    public void SaveForRestart()
+    {
+        if (_failure is not null || _isDistrusted || _completed is null || _completed != _setup.State.Last || !_setup.State.CanResume)
+            return;
+        _ending.Cancel();
+        if (_entries.Entries is MemoryEntries memory && IsWorthSaving(memory))
+            AddDatabase();
+        // A database that is behind would make the write wait for a compaction.
+        if (_overlay is null || _overlay.Database.Backlog > 0)
+            return;
+        _writer.WaitFor(_writer.Write(_overlay));
+        ThrowIfFailed();
+    }
+
+    public void Distrust() => _setup.Disk.IsSuspect = _isDistrusted = true;
 
     public void ThrowIfFailed() => _failure?.Throw();
 
@@ -226,6 +262,13 @@ internal sealed class StoredState : IStateBackend
         return true;
     }
 
+    private bool IsWorthSaving(MemoryEntries memory)
+    {
+        var replay = _setup.State.ReplayBytesFrom(_setup.Store.Snapshots.All is [.., var newest] ? newest.Height : Height.Genesis);
+        var bytes = memory.Bytes + (memory.Count * EntryWeight);
+        return bytes <= MaxSavedBytes && replay >= DatabaseWeight + (bytes / SavedBytesPerReplayedByte);
+    }
+
     private bool TryResume()
     {
         if (!_setup.Disk.Has(Live))
@@ -236,13 +279,11 @@ internal sealed class StoredState : IStateBackend
             database = _setup.Disk.Open(Live);
             return _setup.State.TryResume(database.ReadProgress(), _setup.Chain, last =>
             {
-                if (_setup.Store.FindCommitted(last.Height)?.Id != last.Id
-                    || !(_setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints))
-                {
+                if (_setup.Store.FindCommitted(last.Height)?.Id != last.Id)
                     return false;
-                }
-
-                _entries.Entries = Use(database, CopyOf(database));
+                var keepsDatabase = _setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints;
+                _entries.Entries = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
+                _completed = last;
                 _changedKeys.Reset(last.Height);
                 _setup.Runtime.Reached(RarePath.StateResumed);
                 return true;

@@ -14,6 +14,24 @@ public sealed class ClusterTests
     };
 
     [Fact]
+    public async Task A_replica_saves_its_state_when_its_host_stops_and_resumes_with_its_stored_responses()
+    {
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Replicas = 1, Limits = new() });
+        var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
+        var saved = Path.Combine(cluster.DataDirectoryOf(0), "state", "live");
+        await shop.SendAsync(new Old.Stock("tea", 1), "first");
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => cluster.Client.SubmitAsync(new byte[50_000]).AsTask()));
+
+        await cluster.KillAsync(0);
+        Assert.True(Directory.Exists(saved));
+        await cluster.StartAsync(0);
+
+        Assert.Equal(2, (await shop.SendAsync(new Old.Stock("tea", 1))).Count);
+        Assert.Equal(1, (await shop.SendAsync(new Old.Stock("tea", 1), "first")).Count);
+        Assert.False(Directory.Exists(saved));
+    }
+
+    [Fact]
     public async Task A_rehearsal_starts_from_an_incremental_snapshot_on_disk()
     {
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(Mixed);

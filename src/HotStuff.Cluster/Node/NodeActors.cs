@@ -121,6 +121,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public ValueTask StopAsync() => new(opened.Environment.StopSystemAsync(_system));
 
+    /// <inheritdoc cref="IStateBackend.SaveForRestart"/>
+    public void SaveState() => _backend.SaveForRestart();
+
     /// <summary>Closes the state's database, if it has one. Call it after <see cref="StopAsync"/>.</summary>
     public void Dispose() => _backend.Dispose();
 

@@ -17,6 +17,9 @@ internal sealed class NodeShutdown(SignerLink? signer, HostRuntime runtime)
     /// <summary>Whether the node's status says that it is stopping.</summary>
     public bool IsAnnounced => _isAnnounced || HasBegun;
 
+    /// <summary>Whether the stop was requested, and no step has failed so far. Only the steps may read it.</summary>
+    public bool IsClean { get; private set; }
+
     public void Announce() => _isAnnounced = true;
 
     /// <summary>
@@ -42,6 +45,7 @@ internal sealed class NodeShutdown(SignerLink? signer, HostRuntime runtime)
         {
             try
             {
+                IsClean = failure is null;
                 await step();
             }
             catch (Exception exception)

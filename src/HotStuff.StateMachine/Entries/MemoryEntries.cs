@@ -10,6 +10,9 @@ internal sealed class MemoryEntries : IEntries
 
     public long? KnownCount => Count;
 
+    /// <summary>Memory allocated for keys and values.</summary>
+    public long Bytes => _table.Bytes;
+
     public static MemoryEntries Of(IEnumerable<SnapshotEntry> entries)
     {
         var loaded = new MemoryEntries();

@@ -234,6 +234,16 @@ public sealed partial class ReplicatedState
         _bytesSinceSnapshot = 0;
     }
 
+    /// <summary>Estimates the work of executing the blocks above a stored snapshot again, in bytes of commands.</summary>
+    internal long ReplayBytesFrom(Height snapshot)
+    {
+        const int BlockWeight = 512;
+        var blocks = Height.Number - snapshot.Number;
+        // A later snapshot was due, but was skipped or is incomplete.
+        var earlier = snapshot < _snapshotHeight ? _limits.SnapshotBytes : 0;
+        return (blocks * BlockWeight) + earlier + _bytesSinceSnapshot;
+    }
+
     /// <summary>Rethrows a failed disk read, which must not turn into a result that differs from other replicas' results.</summary>
     internal void ThrowIfFailed() => Stored?.Store.Entries.ThrowIfFailed();
 
