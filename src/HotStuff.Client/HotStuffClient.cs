@@ -249,6 +249,14 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         throw Failures.Forgotten();
     }
 
+    /// <inheritdoc/>
+    public async Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default)
+    {
+        var replicas = _connection.Links.Current;
+        var result = await _connection.Queries.TryQueryLatestAsync(replicas, query, ClientId, cancellationToken);
+        return result is { Height: var height } && _connection.Commands.TryNoteRead(replicas.Epoch, height) ? result : null;
+    }
+
     /// <summary>Submits commands without an allocation for each. They execute in any order.</summary>
     /// <remarks>It completes when all are in flight, and waits for capacity below <see cref="ClientOptions.MaxOutstanding"/>.</remarks>
     /// <param name="commands">Must not change before the task completes.</param>

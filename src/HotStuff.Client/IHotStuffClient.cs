@@ -40,6 +40,16 @@ public interface IHotStuffClient : IAsyncDisposable
     /// <exception cref="HotStuffClientException">The read failed.</exception>
     Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Tries to read linearizably in one round trip, without a block: the query sees every command that completed before the call.
+    /// </summary>
+    /// <remarks>The bytes must not change before the task completes.</remarks>
+    /// <returns>
+    /// Null if no quorum confirmed an answer in time, or if the query was denied or failed. Fall back to <see cref="ReadAsync"/> then.
+    /// </returns>
+    Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+        Task.FromResult<QueryResult?>(null);
+
     /// <summary>Submits commands, which execute in any order. It completes when all are in flight.</summary>
     /// <param name="commands">Must not change before the task completes.</param>
     /// <param name="sink">Receives exactly one outcome per command, unless the call fails before accepting any.</param>

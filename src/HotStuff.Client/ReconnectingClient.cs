@@ -33,6 +33,10 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
     public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.ReadAsync(command, cancellationToken), cancellationToken);
 
+    // Connecting is left to the caller's ordered read, so that an outage costs one ConnectTimeout and not two.
+    public Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+        _client?.TryQueryLatestAsync(query, cancellationToken) ?? Task.FromResult<QueryResult?>(null);
+
     public ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default)
     {

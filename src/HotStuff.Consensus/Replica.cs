@@ -158,6 +158,11 @@ public sealed partial class Replica
     /// <summary>Last written safety record.</summary>
     internal SafetyRecord Persisted => _outbox.Persisted;
 
+    /// <summary>Null while the replica cannot vouch for linearizable queries. Valid once the replica has started.</summary>
+    internal ReadIndex? ReadIndex => IsValidator && !_recovery.IsRunning && _salvage.Decision is null
+        ? Consensus.ReadIndex.Of(_safety.Record, _tree, _rules)
+        : null;
+
     internal Committee Committee => _committee;
 
     internal ReplicaOptions Options => _options;

@@ -74,13 +74,29 @@ public sealed class TypedClient
         return new WithReceipt<TAnswer>(answer, receipt!);
     }
 
-    /// <summary>
-    /// Performs a linearizable read: the query is ordered like a command, and sees every command that completed before it.
-    /// </summary>
-    public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default) =>
-        (await ReadWithNumberAsync(query, cancellationToken)).Answer;
+    /// <summary>Performs a linearizable read: the query sees every command that completed before it.</summary>
+    /// <remarks>
+    /// It usually takes one round trip and no block. It is ordered like a command if it uses <c>Now</c>, if a timer is due, or if the
+    /// replicas do not agree in time.
+    /// </remarks>
+    public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        using var span = RequestSpan.Start("read", query);
+        try
+        {
+            return await _client.TryQueryLatestAsync(BytesOf(query), cancellationToken) is { } latest
+                ? TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(latest.Result, query, _client).Span)
+                : (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer;
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
+    }
 
     /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the number of the last change that the response reflects.</summary>
+    /// <remarks>It is always ordered like a command.</remarks>
     public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
@@ -189,16 +205,22 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
-            var body = Responses.BodyOf(answer, query, _client);
-            return body.Length < 8
-                ? throw Responses.NotTyped()
-                : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
+            return await OrderAsync(query, withReceipt, cancellation);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
             throw;
         }
+    }
+
+    private async Task<(TAnswer Answer, long LastChange, Receipt? Receipt)> OrderAsync<TAnswer>(
+        IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
+    {
+        var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
+        var body = Responses.BodyOf(answer, query, _client);
+        return body.Length < 8
+            ? throw Responses.NotTyped()
+            : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
     }
 
     // An id starts with the time, because with ascending ids only a few pages of an incremental snapshot change. The rest is unpredictable,

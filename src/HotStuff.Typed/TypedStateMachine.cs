@@ -15,7 +15,7 @@ namespace HotStuff.Typed;
 /// numbers, and do no I/O. A command that is rejected or throws changes nothing.
 /// </remarks>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
-public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine
+public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine, ITimedMachine
 {
     internal const long DefaultMaxStoredResponseBytes = 1024 * 1024 * 1024;
 
@@ -31,6 +31,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private Clock _clock;
     private CommandContext _context;
     private int _ids;
+    private bool _hasReadNow;
     private uint _writesChecksum;
 
     // Read by the host's thread. Version 0 means unknown.
@@ -77,7 +78,15 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private Exception? LastFailure { get; set; }
 
     /// <summary>The time of the command's block, with millisecond precision. In a query it is the time of the last command.</summary>
-    protected DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);
+    /// <remarks>A <c>ReadAsync</c> whose query uses it is ordered like a command, which is slower, and gets its own block's time.</remarks>
+    protected DateTimeOffset Now
+    {
+        get
+        {
+            _hasReadNow = true;
+            return DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);
+        }
+    }
 
     /// <summary>The active version of the rules. In a query it is the version of the last command.</summary>
     protected int Version => RulesVersion;

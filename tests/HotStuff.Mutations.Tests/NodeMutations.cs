@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Faults that the code around the protocol once had. Seeds of whole nodes must find each of them again.</summary>
+/// <summary>Faults that the code around the protocol could have. Seeds of whole nodes must find each of them.</summary>
 [Trait("Run", "long")]
 public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
@@ -25,6 +25,13 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "WithoutEpochs = options.Genesis is null",
             ["nodes: liars,reconfigure"],
             ["Recovers"]),
+        new(
+            "f+1 replicas confirm a linearizable query",
+            "src/HotStuff.Client/Sessions/LatestCollector.cs",
+            "same.Count + notLater >= committee.Quorum",
+            "same.Count + notLater >= committee.OneHonest",
+            ["nodes: liars,partition"],
+            ["Linearizable"]),
         new(
             "a watch above the chain's height is not told",
             "src/HotStuff.Client/KeyValueWatch.cs",

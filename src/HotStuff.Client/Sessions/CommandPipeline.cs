@@ -61,7 +61,7 @@ internal sealed class CommandPipeline : IDisposable
     /// <inheritdoc cref="SessionLifecycle.Begun"/>
     public Task Begun => _sessions.Begun;
 
-    /// <summary>The reported height of the latest completed command.</summary>
+    /// <summary>The reported height of the latest completed command or linearizable query.</summary>
     public Height Executed
     {
         get
@@ -162,6 +162,18 @@ internal sealed class CommandPipeline : IDisposable
         }
 
         return waiting is null ? ValueTask.CompletedTask : new(WaitAsync(waiting, cancellation));
+    }
+
+    /// <summary>Makes later queries at least as recent as a read; false if its epoch is over, since a salvage lowers heights.</summary>
+    public bool TryNoteRead(Epoch epoch, Height height)
+    {
+        lock (_lock)
+        {
+            if (epoch != _links.Current.Epoch)
+                return false;
+            _window.AdvanceTo(height);
+            return true;
+        }
     }
 
     /// <summary>Presents the grant again after a denied query: the session may have expired, which only a command detects.</summary>

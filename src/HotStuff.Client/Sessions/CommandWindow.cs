@@ -77,6 +77,9 @@ internal sealed class CommandWindow(int capacity, int needed)
         IsSpent = false;
     }
 
+    /// <summary>Raises <see cref="Executed"/> to a height that an honest replica has reached.</summary>
+    public void AdvanceTo(Height height) => Executed = height > Executed ? height : Executed;
+
     /// <summary>Lowers <see cref="Executed"/>, so that reads do not wait for blocks that a salvage discarded.</summary>
     public void RollBackTo(Height height) => Executed = height < Executed ? height : Executed;
 
@@ -143,8 +146,7 @@ internal sealed class CommandWindow(int capacity, int needed)
                 continue;
             }
 
-            if (answer.Height > Executed)
-                Executed = answer.Height;
+            AdvanceTo(answer.Height);
             var failure = Failure(answer.Status);
             IsSpent |= failure is not (ClientFailure.None or ClientFailure.Denied);
             Decide(ref slot, result.Sequence, answer.Status, answer.Result, failure, deliveries);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
@@ -10,6 +11,9 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
+    // After a linearizable query has timed out, none is tried for this many of its timeouts. Silent replicas thus delay only some reads.
+    private const int TimeoutsInLatestPause = 4;
+
     // ResponseCollector.Answer of each open request, by request id.
     private readonly ConcurrentDictionary<ulong, Delegate> _open = new();
 
@@ -18,6 +22,9 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly RetryTimer _timer = new(options);
     private ulong _lastId;
+
+    // When a linearizable query last timed out; null if none has.
+    private volatile StrongBox<long>? _latestTimedOutAt;
 
     /// <summary>The command size limit, with a minimum that keeps queries usable.</summary>
     public static int MaxQueryBytes(ProtocolLimits limits) => Math.Max(limits.MaxCommandBytes, 1024);
@@ -41,6 +48,28 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             needed => $"the query timed out before {needed} replicas returned the same response",
             cancellation);
         return result!.Value;
+    }
+
+    /// <summary>Makes one attempt at a linearizable query. Returns null if the caller must order the read.</summary>
+    public async Task<QueryResult?> TryQueryLatestAsync(
+        EpochLinks replicas, ReadOnlyMemory<byte> query, ClientId client, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var timeout = ClientOptions.ForTimer(Shorter(options.ResendAfter, options.OverallTimeout) / 2);
+        if (query.Length > MaxQueryBytes(replicas.Configuration.Limits)
+            || replicas.All.Count(link => link.Welcome is { ServesLatest: true }) < replicas.Committee.Quorum
+            || (_latestTimedOutAt is { } last && _time.GetElapsedTime(last.Value) < TimeoutsInLatestPause * timeout))
+        {
+            return null;
+        }
+
+        var nonce = ConnectionStatements.NewNonce(options.Runtime);
+        var request = new QueryRequest { Id = NextId(), Query = UnsafeByteOperations.UnsafeWrap(query), LatestNonce = nonce };
+        var collector = new LatestCollector(replicas, ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query));
+        var result = await AskAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+        if (!collector.Completion.Task.IsCompleted)
+            _latestTimedOutAt = new StrongBox<long>(_time.GetTimestamp());
+        return result;
     }
 
     /// <summary>

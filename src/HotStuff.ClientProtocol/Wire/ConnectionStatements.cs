@@ -39,6 +39,22 @@ internal static class ConnectionStatements
         return buffer[..writer.Length].ToArray();
     }
 
+    /// <summary>
+    /// Names a linearizable query in its signed response. Requests are not signed, so without this digest an attacker on the network could
+    /// alter the request, or obtain the response in advance.
+    /// </summary>
+    public static ByteString LatestQuery(Epoch epoch, ClientId client, ByteString nonce, ByteString query)
+    {
+        Span<byte> buffer = stackalloc byte[MaxTag + 8 + ClientId.Size + NonceSize + Digest.Size];
+        var writer = new CanonicalWriter(buffer);
+        writer.Tag("hotstuff/latest-query/1"u8);
+        writer.Int64(epoch.Number);
+        writer.UInt128(client.Value);
+        writer.Bytes(nonce.Span);
+        writer.Digest(Digest.Of(query.Span));
+        return WireValues.ToWire(Digest.Of(buffer[..writer.Length]));
+    }
+
     public static Signed Sign(IReplicaSigner signer, ChainId chain, ByteString nonce, FrameType type, IMessage message)
     {
         var bytes = message.ToByteArray();

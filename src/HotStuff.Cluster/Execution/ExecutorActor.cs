@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
+using Google.Protobuf;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -280,6 +281,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         /// back without this credit, and the sender asks again.
         /// </summary>
         internal WaitingQueries? Waiting { get; init; }
+
+        /// <summary>Names a linearizable query in its answer; null for other queries.</summary>
+        internal ByteString? LatestDigest { get; init; }
     }
 
     /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>
@@ -290,6 +294,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         /// <summary>Whether the query was answered, and if not, why.</summary>
         public QueryOutcome Outcome { get; init; }
+
+        /// <inheritdoc cref="Ask.LatestDigest"/>
+        internal ByteString? LatestDigest { get; init; }
     }
 
     /// <summary>Requests a client's <see cref="Highest"/> executed sequence number.</summary>

@@ -109,10 +109,19 @@ internal sealed class QueryScheduler(
     {
         _answer.ResetWrittenCount();
         var began = Time.GetTimestamp();
-        string? denial;
+        string? denial = null;
         try
         {
-            denial = state.Query(ask.Client, ask.Query.Span, _answer);
+            if (ask.LatestDigest is null)
+            {
+                denial = state.Query(ask.Client, ask.Query.Span, _answer);
+            }
+            else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer))
+            {
+                // The client orders the read, which is counted then.
+                Reply(ask, asker, default, QueryOutcome.Behind);
+                return;
+            }
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
@@ -140,7 +149,7 @@ internal sealed class QueryScheduler(
 
     private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {
-        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result) { Outcome = outcome });
+        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result) { Outcome = outcome, LatestDigest = ask.LatestDigest });
         backlog.Add(asker, result.Length);
     }
 

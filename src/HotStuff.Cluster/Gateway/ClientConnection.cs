@@ -133,7 +133,7 @@ public sealed class ClientConnection
     /// any.
     /// </summary>
     public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome) =>
-        _outbox.TrySendQueryReply(id, height, result, outcome);
+        TrySendAnswer(new ExecutorActor.Answered(this, id, height, result) { Outcome = outcome });
 
     /// <summary>Answers a status request.</summary>
     public bool TrySendStatus(long id, NodeStatus status)
@@ -157,6 +157,8 @@ public sealed class ClientConnection
 
     internal bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next) =>
         _outbox.TrySendResults(batch, epoch, signature, next);
+
+    internal bool TrySendAnswer(ExecutorActor.Answered answer) => _outbox.TrySendAnswer(answer);
 
     internal void RejectAsExpired(CommandSegment segment) => _outbox.RejectAsExpired(segment);
 

@@ -97,6 +97,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             _nonce = ConnectionStatements.NewNonce(options.Runtime);
             welcome.Height = (ulong)signatures.Height().Number;
             welcome.Nonce = _nonce;
+            welcome.ServesLatest = options.ReadIndex is not null;
         }
 
         outbox.TrySendSigned(FrameType.Welcome, welcome);

@@ -84,6 +84,9 @@ public sealed record ClientListenerOptions
 
     internal ClientTraces? Traces { get; init; }
 
+    /// <summary>Null if the handler serves no linearizable queries.</summary>
+    internal PublishedReadIndex? ReadIndex { get; init; }
+
     internal ClientTls? Tls { get; init; }
 
     internal NodeAddresses? Addresses { get; init; }

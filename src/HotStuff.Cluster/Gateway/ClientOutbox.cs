@@ -95,24 +95,23 @@ internal sealed class ClientOutbox(
     public void RejectAsExpired(CommandSegment segment) =>
         TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
 
-    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome)
+    public bool TrySendAnswer(ExecutorActor.Answered answer)
     {
         credit.ReleaseQuery();
-        if (result.Length >= ClientConnection.MaxRepliesBytes)
-        {
-            result = default;
-            outcome = QueryOutcome.Failed;
-        }
+        var digest = answer.LatestDigest ?? ByteString.Empty;
+        if (answer.Result.Length + digest.Length >= ClientConnection.MaxRepliesBytes)
+            answer = answer with { Result = default, Outcome = QueryOutcome.Failed };
 
         // Clients that do not sign their commands cannot parse a failure.
-        if (options.Signatures is null && outcome != QueryOutcome.Answered)
+        if (options.Signatures is null && answer.Outcome != QueryOutcome.Answered)
             return false;
         return TrySendSigned(FrameType.QueryReply, new QueryReply
         {
-            Id = (ulong)id,
-            Height = (ulong)height.Number,
-            Result = UnsafeByteOperations.UnsafeWrap(result),
-            Outcome = (QueryReply.Types.Outcome)outcome,
+            Id = (ulong)answer.Id,
+            Height = (ulong)answer.Height.Number,
+            Result = UnsafeByteOperations.UnsafeWrap(answer.Result),
+            Outcome = (QueryReply.Types.Outcome)answer.Outcome,
+            LatestDigest = digest,
         });
     }
 

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Akka.Actor;
+using Google.Protobuf;
 using HotStuff.Client;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -67,12 +68,11 @@ public sealed partial class GatewayActor : UntypedActor
             gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
 
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
-            gateway.Tell(new ExecutorActor.Ask(connection, id, query)
-            {
-                Client = connection.ClientId,
-                AtLeast = atLeast,
-                Waiting = connection.WaitingQueries,
-            });
+            Ask(connection, id, query, atLeast, latestDigest: null);
+
+        void IClientHandler.QueriedLatest(
+            ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest) =>
+            Ask(connection, id, query, atLeast, digest);
 
         void IClientHandler.ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints) =>
             gateway.Tell(new ProofActor.Ask(connection, id, key, checkpoints));
@@ -82,6 +82,15 @@ public sealed partial class GatewayActor : UntypedActor
 
         void IClientHandler.Disconnected(ClientConnection connection, ClientDisconnect reason) =>
             gateway.Tell(new Disconnected(connection, connection.ClientId));
+
+        private void Ask(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString? latestDigest) =>
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query)
+            {
+                Client = connection.ClientId,
+                AtLeast = atLeast,
+                Waiting = connection.WaitingQueries,
+                LatestDigest = latestDigest,
+            });
     }
 
     // Carries the client id, because the connection may change sessions before the actor handles this.
@@ -142,7 +151,7 @@ public sealed partial class GatewayActor : UntypedActor
                 _executor.Tell(query);
                 break;
             case ExecutorActor.Answered answered:
-                ((ClientConnection)answered.Asker).TrySendQueryReply(answered.Id, answered.Height, answered.Result, answered.Outcome);
+                ((ClientConnection)answered.Asker).TrySendAnswer(answered);
                 break;
             case ProofActor.Ask asked:
                 _executor.Tell(new ExecutorActor.MayProve(((ClientConnection)asked.Asker).ClientId, asked, _proofs));

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Google.Protobuf;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
@@ -33,6 +34,10 @@ public interface IClientHandler
 
     /// <summary>A client sent a query with a minimum height; 0 accepts any state.</summary>
     void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) => Queried(connection, id, query);
+
+    /// <summary>A client sent a linearizable query. The answer must be from a state of at least the height, and carry the digest.</summary>
+    internal void QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest) =>
+        connection.TrySendQueryReply(id, Height.Genesis, default, QueryOutcome.Behind);
 
     /// <summary>
     /// A client requested proofs of a key's value at the last 1 or 2 checkpoints. Answer once, like a query, with encoded <c>KeyProofs</c>.

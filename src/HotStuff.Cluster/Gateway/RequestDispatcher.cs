@@ -173,7 +173,7 @@ internal sealed class RequestDispatcher(
 
     private ClientDisconnect? OnQuery(QueryRequest request)
     {
-        if (request.Query.Length > options.MaxQueryBytes)
+        if (request.Query.Length > options.MaxQueryBytes || request.LatestNonce.Length is not (0 or ConnectionStatements.NonceSize))
             return ClientDisconnect.BadMessage;
 
         credit.TakeQuery();
@@ -181,9 +181,19 @@ internal sealed class RequestDispatcher(
         var query = request.Query.Memory;
         if (request.Checkpoints > 0)
             handler.ProofAsked(connection, id, query, (int)Math.Min(request.Checkpoints, KeyProofValues.MaxCheckpoints));
+        else if (!request.LatestNonce.IsEmpty)
+            OnLatestQuery(request);
         else
             handler.Queried(connection, id, query, options.Signatures is null ? Height.Genesis : WireValues.Height(request.LeastHeight));
         return null;
+    }
+
+    private void OnLatestQuery(QueryRequest request)
+    {
+        // A replica without an index is behind whatever it has executed.
+        var index = options.ReadIndex?.Value ?? new ReadIndex(Epoch.Genesis, new Height(long.MaxValue));
+        var digest = ConnectionStatements.LatestQuery(index.Epoch, Client, request.LatestNonce, request.Query);
+        handler.QueriedLatest(connection, (long)request.Id, request.Query.Memory, index.Height, digest);
     }
 
     private ClientDisconnect? OnStatus(StatusRequest request)

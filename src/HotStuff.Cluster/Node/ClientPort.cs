@@ -45,6 +45,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             MaxConnections = settings.Gateway.MaxConnections,
             Version = epochs.LatestVersion > 1 ? $"{ProgramVersion.Text}, rules {epochs.LatestVersion}" : ProgramVersion.Text,
             Signatures = actors.ClientSignatures,
+            ReadIndex = actors.ReadIndex,
             Traces = actors.ClientTraces,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,

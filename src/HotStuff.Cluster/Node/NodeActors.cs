@@ -31,6 +31,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public BlockChecksums Checksums { get; } = new();
 
+    public PublishedReadIndex ReadIndex { get; } = new();
+
     public ClusterFeed ClusterFeed { get; } = new();
 
     public IActorRef Gateway { get; private set; } = ActorRefs.Nobody;
@@ -105,6 +107,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Writer = writer,
             Filter = misbehave?.Invoke(replica),
             Misbehave = misbehave,
+            ReadIndex = ReadIndex,
             Archive = archive,
             Counters = Counters,
             RecordsMetrics = settings.RecordsMetrics,

@@ -194,7 +194,10 @@ public sealed partial class ConsensusActor : UntypedActor
     /// <summary>Passes one event to the driver and runs its effects, which may queue follow-up events.</summary>
     private void Step(ReplicaEvent happened)
     {
-        foreach (var effect in _driver.Handle(happened, Now))
+        var effects = _driver.Handle(happened, Now);
+        // The index must cover a vote before the vote leaves.
+        _setup.ReadIndex.Value = _setup.Replica.ReadIndex;
+        foreach (var effect in effects)
         {
             if (effect is Effect.Persist { Block: { } voted })
                 _setup.Backend.ReadAhead(voted);

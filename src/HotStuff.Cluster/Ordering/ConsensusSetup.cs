@@ -53,6 +53,8 @@ internal sealed record ConsensusSetup
     /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
     public required Func<Replica, EffectFilter>? Misbehave { get; init; }
 
+    public PublishedReadIndex ReadIndex { get; init; } = new();
+
     public Archiver? Archive { get; init; }
 
     public required NodeCounters Counters { get; init; }

@@ -64,7 +64,13 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
         var counting = Enumerable.Range(0, Counters * WorkersPerKey)
             .Select(i => WorkAsync(cancellation => _books[i / WorkersPerKey].StepAsync(Client(i), cancellation)));
         var bulk = Payload > 0 ? WorkAsync(SubmitNoopAsync) : Task.CompletedTask;
-        _work = Task.WhenAll(_workers.Select(worker => WorkAsync(worker.StepAsync)).Concat(counting).Append(bulk));
+        // Every step has a command, because a read without a block does not show that the chain makes progress.
+        var sharing = _workers.Select(worker => WorkAsync(async cancellation =>
+        {
+            await worker.StepAsync(cancellation);
+            await worker.QueryLatestAsync(cancellation);
+        }));
+        _work = Task.WhenAll(sharing.Concat(counting).Append(bulk));
     }
 
     /// <summary>Drains the workers and reads back the keys. Returns the first counter discrepancy, or null.</summary>

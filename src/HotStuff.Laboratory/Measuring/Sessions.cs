@@ -56,6 +56,17 @@ internal sealed class KeyValueClient(HotStuffClient client, CommandHistory? hist
         return result;
     }
 
+    /// <summary>Reads without a block if possible, and otherwise like <see cref="SubmitAsync"/>.</summary>
+    public async Task<KeyValueResult> ReadAsync(byte[] query, CancellationToken cancellationToken)
+    {
+        var operation = history?.Invoke(client.ClientId, Microseconds, query);
+        var latest = await client.TryQueryLatestAsync(query, cancellationToken);
+        var answer = latest?.Result ?? (await client.ReadAsync(query, cancellationToken)).Result;
+        if (operation is { } number)
+            history!.Return(number, Microseconds, answer.ToArray());
+        return KeyValueResult.TryRead(answer) ?? throw new ProblemException("a read was answered with no result");
+    }
+
     public async Task<long> NumberAsync(byte[] command, CancellationToken cancellationToken) =>
         NumberIn(await SubmitAsync(command, cancellationToken));
 
@@ -87,6 +98,10 @@ internal sealed class SharedKeyWorker(KeyValueClient client, string key, ulong s
         };
         Learn(await client.SubmitAsync(command, cancellationToken));
     }
+
+    /// <summary>Reads the key, without a block if possible.</summary>
+    public async Task QueryLatestAsync(CancellationToken cancellationToken) =>
+        Learn(await client.ReadAsync(KeyValueCommand.Get(_key), cancellationToken));
 
     /// <summary>Reads the key. At the end of a run, this reveals an acknowledged write that was lost.</summary>
     public async Task ReadAsync(CancellationToken cancellationToken) =>

@@ -52,16 +52,16 @@ internal sealed class LedgerHistory(NodeWorld world)
         Trace($"{call.Client} fails with {call.Id}: MayHaveRun is {failure.MayHaveRun}");
     }
 
-    /// <summary>An ordered read sees everything that has completed. A query only promises the client's own commands.</summary>
-    public Read BeginRead(string client, int account, bool isOrdered) =>
-        new(client, account, isOrdered, isOrdered ? _seen : _seenBy.GetValueOrDefault(client));
+    /// <summary>A linearizable read sees everything that has completed. A query only promises the client's own commands.</summary>
+    public Read BeginRead(string client, int account, bool isLinearizable) =>
+        new(client, account, isLinearizable, isLinearizable ? _seen : _seenBy.GetValueOrDefault(client));
 
     public void Answered(Read read, Statement statement)
     {
         _reads.Add(read with { Answer = statement, Ended = ++_clock });
-        if (read.IsOrdered)
+        if (read.IsLinearizable)
             See(read.Client, statement.Postings);
-        Trace($"{read.Client} {(read.IsOrdered ? "reads" : "queries")} {statement}");
+        Trace($"{read.Client} {(read.IsLinearizable ? "reads" : "queries")} {statement}");
     }
 
     public void Verify(List<Posting> postings)
@@ -151,7 +151,7 @@ internal sealed class LedgerHistory(NodeWorld world)
     }
 
     /// <summary>A read or query, which must show at least the posting <paramref name="Seen"/>.</summary>
-    public sealed record Read(string Client, int Account, bool IsOrdered, long Seen)
+    public sealed record Read(string Client, int Account, bool IsLinearizable, long Seen)
     {
         public Statement? Answer { get; init; }
 

@@ -17,9 +17,12 @@ internal sealed class ClientLiar
     private readonly Dice _dice;
     private readonly int _perMille;
     private readonly Dictionary<ulong, ByteString> _provenKeys = [];
+    private readonly Dictionary<ulong, ByteString> _latestQueries = [];
+    private readonly Dictionary<ByteString, QueryReply> _staleReplies = [];
     private ByteString _nonce = ByteString.Empty;
     private ByteString _earlierAnswer = ByteString.Empty;
     private ClientId _client;
+    private Epoch _epoch;
 
     private ClientLiar(SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
     {
@@ -61,10 +64,27 @@ internal sealed class ClientLiar
             case FrameType.QueryRequest when Parse(Parsers.QueryRequest, frame) is { Checkpoints: > 0 } request:
                 _provenKeys[request.Id] = request.Query;
                 break;
+            case FrameType.QueryRequest when Parse(Parsers.QueryRequest, frame) is { LatestNonce.IsEmpty: false } request:
+                AnswerStale(request);
+                break;
             case FrameType.Submit when _dice.Chance(_perMille / 2) && Parse(Parsers.Submit, frame) is { } submit:
                 Reject(submit.Segment.Memory);
                 break;
         }
+    }
+
+    /// <summary>Answers a linearizable query at once with an earlier result, which a lagging honest replica may confirm.</summary>
+    private void AnswerStale(QueryRequest request)
+    {
+        _latestQueries[request.Id] = request.Query;
+        if (request.LatestNonce.Length != ConnectionStatements.NonceSize || !_staleReplies.TryGetValue(request.Query, out var stale))
+            return;
+        SendSigned(FrameType.QueryReply, new QueryReply(stale)
+        {
+            Id = request.Id,
+            Height = FalseNumber(stale.Height),
+            LatestDigest = ConnectionStatements.LatestQuery(_epoch, _client, request.LatestNonce, request.Query),
+        });
     }
 
     /// <summary>Rejects a batch that the replica orders nevertheless.</summary>
@@ -94,6 +114,7 @@ internal sealed class ClientLiar
 
     private void Falsify(Replies replies)
     {
+        _epoch = WireValues.Epoch(replies.Epoch);
         foreach (var segment in replies.Segments)
             segment.Results = Altered(segment.Results);
         var batch = replies.Segments.Select(segment => WireValues.SignedResults(_client, segment)).OfType<SegmentResults>().ToList();
@@ -140,6 +161,8 @@ internal sealed class ClientLiar
     private QueryReply Falsify(QueryReply reply)
     {
         var truth = reply.Result;
+        if (_latestQueries.Remove(reply.Id, out var query))
+            _staleReplies[query] = reply.Clone();
         if (_provenKeys.Remove(reply.Id, out var key) && reply.Outcome == QueryReply.Types.Outcome.Answered)
         {
             reply.Result = FalseProofs(KeyProofs.Parser.ParseFrom(truth), key).ToByteString();

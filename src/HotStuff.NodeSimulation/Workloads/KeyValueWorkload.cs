@@ -70,7 +70,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     protected override async Task RequestAsync(SimulatedClient client)
     {
         var key = client.Dice.Below(Keys.Length);
-        switch (client.Dice.Below(12))
+        switch (client.Dice.Below(15))
         {
             case 0 or 1:
                 var answer = await client.Raw.QueryAsync(KeyValueCommand.Get(Bytes(Keys[key])));
@@ -94,6 +94,12 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
             case 7:
                 using (var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(client.Dice.Below(30)), client.Process.Time))
                     await SubmitAsync(client, NewCommand(client.Dice, key), patience.Token);
+                break;
+            case 8 or 9 or 10:
+                // The first read gives a liar an answer that the command makes stale.
+                await QueryLatestAsync(client, key);
+                await SubmitAsync(client, NewCommand(client.Dice, key));
+                await QueryLatestAsync(client, key);
                 break;
             default:
                 await SubmitAsync(client, NewCommand(client.Dice, key));
@@ -149,6 +155,16 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
         {
             // The command may still run.
         }
+    }
+
+    private async Task QueryLatestAsync(SimulatedClient client, int key)
+    {
+        var (query, invoked) = (KeyValueCommand.Get(Bytes(Keys[key])), ++_clock);
+        if (await client.Raw.TryQueryLatestAsync(query) is not { } answer)
+            return;
+        _history.Add(new HistoryOperation(default, invoked, ++_clock, query, answer.Result.ToArray()));
+        _observed.Add(new Observation(Checks.Linearizable, key, ValueIn(answer.Result), answer.Height, IsExact: false));
+        World.Count("reads without a block");
     }
 
     private async Task ScanAsync(SimulatedClient client)

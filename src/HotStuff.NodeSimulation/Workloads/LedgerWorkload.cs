@@ -76,7 +76,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     protected override Task RequestAsync(SimulatedClient client)
     {
         var (dice, id) = (client.Dice, ++_lastId);
-        switch (dice.Below(17))
+        switch (dice.Below(19))
         {
             case 0:
                 _reminders.Add(id);
@@ -90,7 +90,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
                 _keyed.Add((id, NewDeposit(id, dice)));
                 return SendAsync(client, id, _keyed[^1].Command, isKeyed: true);
             case 5 or 6 or 7:
-                return ReadAsync(client, dice.Below(Accounts), isOrdered: dice.Chance(400));
+                return ReadAsync(client, dice.Below(Accounts), isLinearizable: dice.Chance(400));
             case 8:
                 return SendAsync(client, id, new LedgerVersion2.Bonus(id, dice.Below(Accounts)));
             case 9:
@@ -107,6 +107,8 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
                 return SweepAsync(client);
             case 14 when dice.Chance(400):
                 return SendAsync(client, id, new Overflow(id));
+            case 15 or 16:
+                return ReadAroundAsync(client, NewDeposit(id, dice));
             default:
                 return SendAsync(client, id, NewDeposit(id, dice));
         }
@@ -118,6 +120,14 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private static Voucher NewVoucher(Dice dice) => dice.Chance(500)
         ? new Discount($"code {dice.Below(3)}", 0.50m, Uses.Shop | Uses.Travel, ["b", "a"])
         : new Gift($"code {dice.Below(3)}", ImmutableSortedDictionary<string, int>.Empty.Add("tea", 2), [VirtualClock.Start]);
+
+    /// <summary>The first read gives a liar an answer that the deposit makes stale.</summary>
+    private async Task ReadAroundAsync(SimulatedClient client, Deposit deposit)
+    {
+        await ReadAsync(client, deposit.Account, isLinearizable: true);
+        await SendAsync(client, deposit.Id, deposit);
+        await ReadAsync(client, deposit.Account, isLinearizable: true);
+    }
 
     private async Task SweepAsync(SimulatedClient client)
     {
@@ -161,12 +171,12 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         }
     }
 
-    private async Task ReadAsync(SimulatedClient client, int account, bool isOrdered)
+    private async Task ReadAsync(SimulatedClient client, int account, bool isLinearizable)
     {
-        var (read, query) = (_history.BeginRead(client.Name, account, isOrdered), new GetStatement(account));
-        if (!isOrdered || client.Dice.Chance(700))
+        var (read, query) = (_history.BeginRead(client.Name, account, isLinearizable), new GetStatement(account));
+        if (!isLinearizable || client.Dice.Chance(700))
         {
-            _history.Answered(read, isOrdered ? await client.Typed.ReadAsync(query) : await client.Typed.QueryAsync(query));
+            _history.Answered(read, isLinearizable ? await client.Typed.ReadAsync(query) : await client.Typed.QueryAsync(query));
             return;
         }
 

@@ -153,6 +153,7 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
                 Query = ByteString.CopyFrom(dice.Chance(500) ? KeyValueCommand.ScanPrefix([], limit: 100) : process.RandomBytes(12)),
                 LeastHeight = dice.Pick<ulong>([0, (ulong)world.Chain.Height.Number + 5, ulong.MaxValue]),
                 Checkpoints = dice.Pick([0u, 0u, 9u]),
+                LatestNonce = id % 3 == 0 ? _nonce : ByteString.Empty,
             });
         }
 

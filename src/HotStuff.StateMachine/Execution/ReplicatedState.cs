@@ -183,6 +183,18 @@ public sealed partial class ReplicatedState
         return null;
     }
 
+    /// <summary>Answers a query in place of an ordered read; false if it is denied, or if only a block gives the right answer.</summary>
+    internal bool TryQueryLatest(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    {
+        if (_machine is not ITimedMachine timed)
+            return Query(client, query, result) is null;
+        var grant = _clients.GrantOf(client);
+        var next = new CommandContext { Grant = grant, Time = Now, Version = VersionIn(_epoch), TypedFormat = Limits.TypedFormat };
+        var isAnswered = _clients.Access?.WhyNotQuery(grant, next.Time, _machine, query) is null && timed.TryRead(next, query, result);
+        ThrowIfFailed();
+        return isAnswered;
+    }
+
     /// <summary>Tells the <see cref="Inspector"/> how a client's query ended.</summary>
     internal void NoteQuery(ClientId client, ReadOnlySpan<byte> query, string? denial, ReadOnlySpan<byte> result)
     {

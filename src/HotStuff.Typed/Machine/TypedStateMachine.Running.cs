@@ -55,6 +55,19 @@ public abstract partial class TypedStateMachine
             result.Write(request.Kind == RequestKind.Query ? RunQuery(request.Body) : [(byte)AnswerKind.NotUnderstood]);
     }
 
+    bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    {
+        (_clock, Caller, _hasReadNow) = (Clock.Read(_store), next.Grant, false);
+        var needsBlock = _clock.NextTimer <= next.Time?.ToUnixTimeMilliseconds()
+            || _clock.Version < next.Version
+            || (next.TypedFormat >= 2 && !IsFormat2);
+        if (needsBlock || Envelope.Read(query) is not { Kind: RequestKind.Query } request)
+            return false;
+        var answer = RunQuery(request.Body);
+        result.Write(answer);
+        return !_hasReadNow && answer.Length <= MaxReadBytes;
+    }
+
     uint IStoredMachine.TakeWritesChecksum() => Interlocked.Exchange(ref _writesChecksum, 0);
 
     void IStoredMachine.OnRestored(Height height) => _lastVersion = 0;

@@ -92,6 +92,9 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
         switch (read)
         {
+            case "linearizable" when await client.TryQueryLatestAsync(command, context.RequestAborted) is { } latest:
+                Confirm(context);
+                return OfStore(latest.Result);
             case "linearizable":
                 return OfStore(Confirmed(context, await client.ReadAsync(command, context.RequestAborted)));
             case "stale":

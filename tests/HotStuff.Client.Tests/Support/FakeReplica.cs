@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
+using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -59,6 +60,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public Func<Signature, Signature> Sign { get; set; } = signature => signature;
 
     public Func<ReadOnlyMemory<byte>, (Height, ReadOnlyMemory<byte>)?> OnQuery { get; set; } = query => (new Height(7), query);
+
+    /// <summary>Transforms the digest in the answer to a linearizable query.</summary>
+    public Func<ByteString, ByteString> OnDigest { get; set; } = digest => digest;
 
     /// <summary>Builds the proofs for a key, signed with the given function; by default the replica has no proofs.</summary>
     public Func<ReadOnlyMemory<byte>, Func<byte[], Signature>, KeyProofs>? OnProof { get; set; }
@@ -184,6 +188,17 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         {
             connection.TrySendQueryReply(id, Height, default, QueryOutcome.Failed);
         }
+    }
+
+    void IClientHandler.QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest)
+    {
+        if (OnQuery(query) is not var (height, result))
+            return;
+        OnAnswer(() => connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result)
+        {
+            Outcome = height >= atLeast ? QueryOutcome.Answered : QueryOutcome.Behind,
+            LatestDigest = OnDigest(digest),
+        }));
     }
 
     public void ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints)

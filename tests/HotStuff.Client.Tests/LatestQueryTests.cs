@@ -1,0 +1,124 @@
+using System.Globalization;
+using Google.Protobuf;
+using HotStuff.Client.Tests.Support;
+using HotStuff.ClientProtocol;
+using HotStuff.Cluster;
+using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
+
+namespace HotStuff.Client.Tests;
+
+/// <summary>Linearizable queries, which need no block.</summary>
+public sealed class LatestQueryTests
+{
+    private static readonly byte[] Query = "get a"u8.ToArray();
+
+    private readonly PublishedReadIndex _index = new() { Value = new ReadIndex(Epoch.Genesis, new Height(1)) };
+
+    // Each reply is a result and a height. A replica at height 0 is below its read index, and one with "-" is silent.
+    [Theory]
+    [InlineData("a5 a5 a5 -", "a5")]
+    [InlineData("a5 a6 a999 -", "a6")]
+    [InlineData("a1 a5 a6 -", "a5")]
+    [InlineData("a5 a5 a5 b999", "a5")]
+    [InlineData("a5 b6 b6 -", "b6")]
+    [InlineData("a5 a5 b6 b6", "b6")]
+    [InlineData("a5 a5 b6 c7", null)]
+    [InlineData("a5 a999 b6 c7", null)]
+    [InlineData("a5 b5 b6 a0", null)]
+    [InlineData("a5 a5 a0 a0", null)]
+    [InlineData("a0 a0 - -", null)]
+    public async Task A_result_needs_f_plus_1_replicas_and_a_quorum_that_knows_nothing_later(string replies, string? accepted)
+    {
+        await using var cluster = await StartAsync();
+        foreach (var (replica, reply) in cluster.Replicas.Zip(replies.Split(' ')))
+            replica.OnQuery = _ => reply == "-" ? null : (new Height(long.Parse(reply[1..], CultureInfo.InvariantCulture)), new[] { (byte)reply[0] });
+        await using var client = await cluster.ConnectToAllAsync();
+
+        var result = await client.TryQueryLatestAsync(Query).Soon();
+
+        Assert.Equal(accepted, result is var (bytes, height) ? $"{(char)bytes.Span[0]}{height.Number}" : null);
+    }
+
+    [Fact]
+    public async Task Replicas_in_another_epoch_or_without_a_read_index_confirm_nothing()
+    {
+        await using var cluster = await StartAsync();
+        await using var client = await cluster.ConnectToAllAsync();
+
+        _index.Value = new ReadIndex(new Epoch(1), new Height(1));
+        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
+        _index.Value = null;
+        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
+    }
+
+    [Fact]
+    public async Task Answers_to_an_earlier_request_confirm_nothing()
+    {
+        await using var cluster = await StartAsync();
+        ByteString? first = null;
+        cluster.Replicas.ForEach(replica => replica.OnDigest = digest => first ??= digest);
+        await using var client = await cluster.ConnectToAllAsync();
+
+        Assert.NotNull(await client.TryQueryLatestAsync(Query).Soon());
+        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
+    }
+
+    [Fact]
+    public async Task Replicas_that_do_not_serve_such_queries_are_not_asked()
+    {
+        await using var cluster = await FakeCluster.StartAsync(isSigned: true);
+        cluster.Replicas.ForEach(replica => replica.OnQuery = _ => null);
+        await using var client = await cluster.ConnectToAllAsync();
+
+        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
+    }
+
+    [Fact]
+    public async Task Silent_replicas_delay_one_read_and_the_next_ones_are_ordered_at_once_for_a_while()
+    {
+        var (time, resendAfter) = (new ManualTime(), TimeSpan.FromSeconds(1));
+        await using var cluster = await StartAsync();
+        cluster[0].OnQuery = cluster[1].OnQuery = query => query.IsEmpty ? null : (new Height(7), query);
+        await using var client = await cluster.ConnectToAllAsync(options => options with { TimeProvider = time, ResendAfter = resendAfter });
+
+        var unanswered = client.TryQueryLatestAsync(default);
+        time.Advance(resendAfter / 2);
+
+        Assert.Null(await unanswered.Soon());
+        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
+        time.Advance(2 * resendAfter);
+        Assert.NotNull(await client.TryQueryLatestAsync(Query).Soon());
+    }
+
+    [Fact]
+    public async Task A_later_query_does_not_go_back_behind_the_read()
+    {
+        await using var cluster = await StartAsync();
+        foreach (var replica in cluster.Replicas)
+        {
+            var queries = 0;
+            replica.OnQuery = query => (new Height(query.IsEmpty && ++queries == 1 ? 6 : 7), query);
+        }
+
+        await using var client = await cluster.ConnectToAllAsync();
+        await client.TryQueryLatestAsync(Query).Soon();
+
+        Assert.Equal(new Height(7), (await client.QueryAsync(default).Soon()).Height);
+    }
+
+    [Fact]
+    public async Task A_nonce_of_another_length_ends_the_connection()
+    {
+        await using var cluster = await StartAsync();
+        using var client = await RawClient.ConnectAsync(cluster[0].Listener);
+        await client.GreetSignedAsync(cluster.Genesis.ChainId);
+
+        await client.SendAsync(FrameType.QueryRequest, new QueryRequest { LatestNonce = ByteString.CopyFrom(new byte[500]) });
+
+        await Eventually.Holds(() => cluster[0].Listener.Disconnects(ClientDisconnect.BadMessage) == 1, "the disconnect");
+    }
+
+    private Task<FakeCluster> StartAsync() =>
+        FakeCluster.StartAsync(configure: options => options with { ReadIndex = _index }, isSigned: true);
+}

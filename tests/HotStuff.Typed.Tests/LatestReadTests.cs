@@ -1,0 +1,79 @@
+using System.Buffers;
+using System.Text;
+using static HotStuff.Typed.Tests.Machines;
+
+namespace HotStuff.Typed.Tests;
+
+/// <summary>A read without a block gives the answer of an ordered read, or none.</summary>
+public sealed class LatestReadTests
+{
+    private static readonly CommandContext Next = new() { Time = DateTimeOffset.FromUnixTimeMilliseconds(Start), Version = 1, TypedFormat = 1 };
+
+    private readonly Kitchen _kitchen = new();
+
+    public LatestReadTests() => _kitchen.Run(Command(1, nameof(Do), "{}"));
+
+    [Fact]
+    public void A_due_timer_takes_a_block()
+    {
+        Assert.NotNull(TryRead(nameof(Ask), Next with { Time = Next.Time + Kitchen.Period - TimeSpan.FromMilliseconds(1) }));
+        Assert.Null(TryRead(nameof(Ask), Next with { Time = Next.Time + Kitchen.Period }));
+    }
+
+    [Fact]
+    public void A_version_or_format_that_has_not_begun_takes_a_block()
+    {
+        Assert.Null(TryRead(nameof(Ask), Next with { Version = 2 }));
+        Assert.Null(TryRead(nameof(Ask), Next with { TypedFormat = 2 }));
+    }
+
+    [Fact]
+    public void Only_the_query_that_uses_the_time_takes_a_block()
+    {
+        Assert.Null(TryRead(nameof(AskTime), Next));
+        Assert.NotNull(TryRead(nameof(Ask), Next));
+    }
+
+    [Fact]
+    public void The_query_knows_its_caller_in_format_1_too() =>
+        Assert.Equal("\"cook\"", TryRead(nameof(Ask), Next with { Grant = Grant("cook", ClientRights.Read) }));
+
+    [Fact]
+    public async Task A_cluster_orders_only_the_read_that_uses_the_time()
+    {
+        await using var cluster = await TestCluster.CreateAsync<Kitchen>(new TestClusterOptions { Replicas = 1 });
+        var kitchen = new TypedClient(cluster.Client);
+        await kitchen.SendAsync(new Do());
+        var sent = cluster.Client.Statistics.SegmentsSent;
+
+        Assert.Equal("nobody", await kitchen.ReadAsync(new Ask()));
+        Assert.Equal(sent, cluster.Client.Statistics.SegmentsSent);
+        await kitchen.ReadAsync(new AskTime());
+        Assert.Equal(sent + 1, cluster.Client.Statistics.SegmentsSent);
+    }
+
+    private string? TryRead(string name, CommandContext next)
+    {
+        var result = new ArrayBufferWriter<byte>();
+        return ((ITimedMachine)_kitchen).TryRead(next, [(byte)RequestKind.Query, .. Call(name, "{}")], result)
+            ? Encoding.UTF8.GetString(result.WrittenSpan[1..])
+            : null;
+    }
+
+    public sealed record AskTime : IQuery<DateTimeOffset>;
+
+    public sealed class Kitchen : TypedStateMachine
+    {
+        public static TimeSpan Period => TimeSpan.FromHours(1);
+
+        public string Apply(Do command)
+        {
+            Schedule(Now + Period, command);
+            return "set";
+        }
+
+        public string Query(Ask query) => Caller?.Name ?? "nobody";
+
+        public DateTimeOffset Query(AskTime query) => Now;
+    }
+}
