@@ -14,14 +14,17 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     // After a linearizable query has timed out, none is tried for this many of its timeouts. Silent replicas thus delay only some reads.
     private const int TimeoutsInLatestPause = 4;
 
-    // ResponseCollector.Answer of each open request, by request id.
-    private readonly ConcurrentDictionary<ulong, Delegate> _open = new();
+    // The collector of each open request, by request id.
+    private readonly ConcurrentDictionary<ulong, object> _open = new();
 
     // Requests that wait longer than ResendAfter. They are also sent on links that connect meanwhile.
     private readonly ConcurrentDictionary<ulong, (FrameType Type, IMessage Request)> _prolonged = new();
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly RetryTimer _timer = new(options);
+    private readonly Shortlist _forQueries = new(options.TimeProvider);
+    private readonly Shortlist _forLatest = new(options.TimeProvider);
     private ulong _lastId;
+    private int _inFlight;
 
     // When a linearizable query last timed out; null if none has.
     private volatile StrongBox<long>? _latestTimedOutAt;
@@ -41,7 +44,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             async timeout =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
-                var collector = new QueryCollector(links.Current, atLeast);
+                var collector = new QueryCollector(links.Current, atLeast) { Shortlist = _forQueries };
                 result = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
@@ -65,9 +68,10 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
         var nonce = ConnectionStatements.NewNonce(options.Runtime);
         var request = new QueryRequest { Id = NextId(), Query = UnsafeByteOperations.UnsafeWrap(query), LatestNonce = nonce };
-        var collector = new LatestCollector(replicas, ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query));
+        var digest = ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query);
+        var collector = new LatestCollector(replicas, digest) { Shortlist = _forLatest };
         var result = await AskAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
-        if (!collector.Completion.Task.IsCompleted)
+        if (!collector.IsDecided)
             _latestTimedOutAt = new StrongBox<long>(_time.GetTimestamp());
         return result;
     }
@@ -139,21 +143,23 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             link.TrySend(type, request);
     }
 
-    public void Answered(ReplicaLink from, AddressNotices notices) => Find<AddressNotices>(notices.Id)?.Invoke(from, notices);
+    public bool Awaits(QueryReply reply) => Find<QueryReply>(reply.Id) is { IsDecided: false };
 
-    public void Answered(ReplicaLink from, QueryReply reply) => Find<QueryReply>(reply.Id)?.Invoke(from, reply);
+    public void Answered(ReplicaLink from, AddressNotices notices) => Find<AddressNotices>(notices.Id)?.Answer(from, notices);
+
+    public void Answered(ReplicaLink from, QueryReply reply) => Find<QueryReply>(reply.Id)?.Answer(from, reply);
 
     public void Answered(ReplicaLink from, StatusReply reply) =>
-        Find<NodeStatus>(reply.Id)?.Invoke(from, WireValues.Status(from.Replica, reply));
+        Find<NodeStatus>(reply.Id)?.Answer(from, WireValues.Status(from.Replica, reply));
 
-    public void Answered(ReplicaLink from, EpochProposed answer) => Find<EpochProposed>(answer.Id)?.Invoke(from, answer);
+    public void Answered(ReplicaLink from, EpochProposed answer) => Find<EpochProposed>(answer.Id)?.Answer(from, answer);
 
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     private ulong NextId() => Interlocked.Increment(ref _lastId);
 
     /// <summary>Null if the request is over, or expects another type of reply.</summary>
-    private Action<ReplicaLink, TReply>? Find<TReply>(ulong id) => _open.GetValueOrDefault(id) as Action<ReplicaLink, TReply>;
+    private IOpenRequest<TReply>? Find<TReply>(ulong id) => _open.GetValueOrDefault(id) as IOpenRequest<TReply>;
 
     private ByteString CheckSize(ReadOnlyMemory<byte> query)
     {
@@ -233,12 +239,19 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         TimeSpan timeout,
         CancellationToken cancellation)
     {
-        _open[id] = new Action<ReplicaLink, TReply>(collector.Answer);
+        _open[id] = collector;
+        // Concurrent requests share a write, so that their answers can share a signature. A lone one does not wait for the thread pool.
+        var isAlone = Interlocked.Increment(ref _inFlight) == 1;
         try
         {
-            collector.AwaitAtMost(collector.Replicas.All.Count(link =>
-                (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true }) && link.TrySend(type, request)));
-            return await options.Runtime.Relay(collector.Completion.Task).WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
+            using var headStart = Send(collector, link =>
+                (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true })
+                && (isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request)));
+            var result = await options.Runtime.Relay(collector.Completion.Task)
+                .WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
+            if (result is not null)
+                collector.Shortlist?.Set(collector.Replicas, collector.Answered, renews: headStart is null);
+            return result;
         }
         catch (TimeoutException)
         {
@@ -247,7 +260,25 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         finally
         {
             _open.TryRemove(id, out _);
+            Interlocked.Decrement(ref _inFlight);
         }
+    }
+
+    /// <summary>Sends to the shortlist, and returns the timer that asks the others. Without a list, sends to all.</summary>
+    private ITimer? Send<TReply, TResult>(ResponseCollector<TReply, TResult> collector, Func<ReplicaLink, bool> trySend)
+    {
+        var all = collector.Replicas.All;
+        if (collector.Shortlist?.Of(collector.Replicas) is not { } listed)
+        {
+            collector.AwaitAtMost(all.Count(trySend));
+            return null;
+        }
+
+        var asked = SendTo(isListed: true);
+        collector.AskOthersAfter(asked, () => collector.AwaitAtMost(asked + SendTo(isListed: false)));
+        return _time.CreateTimer(_ => collector.AskOthers(), null, Shortlist.HeadStart, Timeout.InfiniteTimeSpan);
+
+        int SendTo(bool isListed) => all.Where((_, position) => listed.Contains(position) == isListed).Count(trySend);
     }
 
     private HotStuffClientException Unanswered(Func<int, string> problem)

@@ -82,6 +82,9 @@ internal sealed class ReplicaLink(
 
     public bool TrySend(FrameType type, IMessage message) => _connection?.Sender.TrySend(type, message) ?? false;
 
+    /// <inheritdoc cref="FrameSender.TrySendSoon"/>
+    public bool TrySendSoon(FrameType type, IMessage message) => _connection?.Sender.TrySendSoon(type, message, options.Runtime) ?? false;
+
     /// <summary>Sends commands if their session is open here. Must not run concurrently with Open.</summary>
     public bool TrySubmit(Submit message) =>
         _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
@@ -152,6 +155,7 @@ internal sealed class ReplicaLink(
                     ClientId = client is { } id ? WireValues.ToWire(id) : ByteString.Empty,
                     Nonce = _nonce,
                     FollowsEpochs = true,
+                    TakesQueryReplies = true,
                 });
                 return await ReadAsync(connection, sender, handshaking.Token, cancellation);
             }
@@ -243,9 +247,25 @@ internal sealed class ReplicaLink(
 
         if (type != FrameType.Signed || !Frame.TryParse(Parsers.Signed, bytes, out var signed))
             return false;
+        if (signed.Type is (uint)FrameType.QueryReply or (uint)FrameType.QueryReplies)
+            return IsUp && OnSignedAnswers(signed);
         return ConnectionStatements.TryOpen(signed, keys, _genesis.ChainId, Replica, _nonce, out var inner, out var message)
             ? HandleMessage(inner, message, sender)
             : inner == FrameType.Welcome && !IsUp && Frame.TryParse(Parsers.Welcome, message, out var welcome) && AcceptEpochClaim(welcome);
+    }
+
+    /// <summary>Verifies the signature only if a query still waits for one of the answers.</summary>
+    private bool OnSignedAnswers(Signed signed)
+    {
+        if (WireValues.Answers(signed) is not { } answers)
+            return false;
+        if (!answers.Any(handler.Queries.Awaits))
+            return true;
+        if (!ConnectionStatements.TryOpen(signed, keys, _genesis.ChainId, Replica, _nonce, out _, out _))
+            return false;
+        foreach (var answer in answers)
+            handler.QueryAnswered(this, answer);
+        return true;
     }
 
     /// <summary>Lets an unauthenticated replica do nothing but prove a later epoch, in which it may have another key.</summary>

@@ -4,20 +4,65 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
+/// <summary>A request that waits for replies of one type.</summary>
+internal interface IOpenRequest<in TReply>
+{
+    bool IsDecided { get; }
+
+    void Answer(ReplicaLink from, TReply reply);
+}
+
 /// <summary>Collects the replies to one request. Only the first reply of each validator counts. Thread-safe.</summary>
 /// <param name="replicas">The recipients.</param>
 /// <param name="enough">The number of replies that ends the wait without a result, even if more replicas were asked.</param>
-internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue)
+internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue) : IOpenRequest<TReply>
 {
     private ReplicaSet _answered;
     private int _awaited = enough;
+    private int _askedFirst;
+    private Action? _askOthers;
 
     public EpochLinks Replicas => replicas;
+
+    /// <summary>The replicas to ask first; null to ask all at once.</summary>
+    public Shortlist? Shortlist { get; init; }
 
     /// <summary>The result; null if the replies have decided nothing.</summary>
     public TaskCompletionSource<TResult?> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public bool IsDecided => Completion.Task.IsCompleted;
+
+    /// <summary>The replicas that replied before the request was decided.</summary>
+    public ReplicaSet Answered
+    {
+        get
+        {
+            lock (Gate)
+                return _answered;
+        }
+    }
+
     protected Lock Gate { get; } = new();
+
+    /// <summary>Runs the action once this many replies have decided nothing. Replies may arrive before this call.</summary>
+    public void AskOthersAfter(int count, Action askOthers)
+    {
+        lock (Gate)
+        {
+            (_askedFirst, _askOthers) = (count, askOthers);
+            if (_answered.Count < count)
+                return;
+        }
+
+        AskOthers();
+    }
+
+    /// <summary>Runs the action of <see cref="AskOthersAfter"/> now, unless it has run or the request is decided.</summary>
+    public void AskOthers()
+    {
+        if (!IsDecided)
+            Interlocked.Exchange(ref _askOthers, null)?.Invoke();
+    }
 
     /// <summary>Lowers the number of replies that ends the wait without a result. Replies may arrive before this call.</summary>
     public void AwaitAtMost(int count)
@@ -34,12 +79,16 @@ internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, 
         var position = replicas.PositionOf(from);
         lock (Gate)
         {
-            if (position < 0 || _answered.Contains(position))
+            if (position < 0 || _answered.Contains(position) || IsDecided)
                 return;
             _answered.Add(position);
             Count(position, reply);
             EndIfAllAnswered();
+            if (_askOthers is null || _answered.Count < _askedFirst)
+                return;
         }
+
+        AskOthers();
     }
 
     /// <summary>Counts the reply of the validator at a committee position. Runs under <see cref="Gate"/>.</summary>

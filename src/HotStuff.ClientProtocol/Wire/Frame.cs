@@ -31,6 +31,7 @@ internal enum FrameType : byte
     AddressNotices = 18,
     BackupRequest = 19,
     BackupReply = 20,
+    QueryReplies = 21,
 }
 
 /// <summary>Outcome of reading a frame.</summary>
@@ -67,6 +68,9 @@ internal static class Frame
 
     /// <summary>Frame limit from replica to client.</summary>
     public const int MaxReplyBytes = 16 * 1024 * 1024;
+
+    /// <summary>The size limit of <see cref="QueryReplies"/>. A longer answer is sent alone.</summary>
+    public const int MaxQueryRepliesBytes = 64 * 1024;
 
     /// <summary>
     /// The usual size limit of a response with epoch changes (<see cref="Handover"/>). A response with only one may reach
@@ -156,6 +160,7 @@ internal static class Parsers
     public static readonly MessageParser<Rejected> Rejected = Discarding(ClientProtocol.Rejected.Parser);
     public static readonly MessageParser<QueryRequest> QueryRequest = Discarding(ClientProtocol.QueryRequest.Parser);
     public static readonly MessageParser<QueryReply> QueryReply = Discarding(ClientProtocol.QueryReply.Parser);
+    public static readonly MessageParser<QueryReplies> QueryReplies = Discarding(ClientProtocol.QueryReplies.Parser);
     public static readonly MessageParser<KeyProofs> KeyProofs = Discarding(ClientProtocol.KeyProofs.Parser);
     public static readonly MessageParser<StatusRequest> StatusRequest = Discarding(ClientProtocol.StatusRequest.Parser);
     public static readonly MessageParser<StatusReply> StatusReply = Discarding(ClientProtocol.StatusReply.Parser);

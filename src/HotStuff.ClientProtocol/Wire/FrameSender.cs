@@ -5,13 +5,32 @@ using HotStuff.Transport;
 namespace HotStuff.ClientProtocol;
 
 /// <summary>The send queue of a client connection, on either side. <paramref name="taken"/> runs after each written piece.</summary>
-internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null) : SendQueue(maxQueuedBytes, PieceBytes)
+internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null)
+    : SendQueue(maxQueuedBytes, PieceBytes), IThreadPoolWorkItem
 {
     // Writing in pieces shows whether the peer is still reading.
     private const int PieceBytes = 128 * 1024;
 
+    private bool _isWakeQueued;
+
     /// <summary>Sends or queues a frame; false if full or closed.</summary>
     public bool TrySend(FrameType type, IMessage message) => TrySend(new Outgoing(type, message, message.CalculateSize())) == Sent.Taken;
+
+    /// <summary>Like <see cref="TrySend"/>, but the thread pool writes the frame, together with those that follow until then.</summary>
+    public bool TrySendSoon(FrameType type, IMessage message, HostRuntime runtime)
+    {
+        if (TrySend(new Outgoing(type, message, message.CalculateSize()), isDeferred: true) != Sent.Taken)
+            return false;
+        if (!Interlocked.Exchange(ref _isWakeQueued, true))
+            runtime.Queue(this);
+        return true;
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        Volatile.Write(ref _isWakeQueued, false);
+        Wake();
+    }
 
     protected override void CountQueued(long bytes)
     {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
 using HotStuff.Client;
@@ -69,6 +70,15 @@ internal static class WireValues
         result.FirstSequence <= CommandSegment.MaxSequence && result.Count <= int.MaxValue
             ? SegmentResults.TryRead(client, (long)result.FirstSequence, (int)result.Count, result.Results.Memory, execution)
             : null;
+
+    /// <summary>Decodes a <see cref="QueryReply"/> or <see cref="QueryReplies"/>, without verifying its signature.</summary>
+    public static IReadOnlyList<QueryReply>? Answers(Signed signed)
+    {
+        var bytes = new ReadOnlySequence<byte>(signed.Message.Memory);
+        if (signed.Type == (uint)FrameType.QueryReply)
+            return Frame.TryParse(Parsers.QueryReply, bytes, out var reply) ? [reply] : null;
+        return bytes.Length <= Frame.MaxQueryRepliesBytes && Frame.TryParse(Parsers.QueryReplies, bytes, out var all) ? all.Replies : null;
+    }
 
     public static StatusReply ToWire(long id, NodeStatus status)
     {

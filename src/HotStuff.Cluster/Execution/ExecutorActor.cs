@@ -295,6 +295,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         /// <summary>Whether the query was answered, and if not, why.</summary>
         public QueryOutcome Outcome { get; init; }
 
+        /// <summary>Whether another query of the asker is ready to run, so that this answer may wait for that one.</summary>
+        internal bool IsFollowed { get; init; }
+
         /// <inheritdoc cref="Ask.LatestDigest"/>
         internal ByteString? LatestDigest { get; init; }
     }

@@ -149,7 +149,12 @@ internal sealed class QueryScheduler(
 
     private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {
-        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result) { Outcome = outcome, LatestDigest = ask.LatestDigest });
+        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result)
+        {
+            Outcome = outcome,
+            LatestDigest = ask.LatestDigest,
+            IsFollowed = _ready.HasItemsOf(ask.Asker),
+        });
         backlog.Add(asker, result.Length);
     }
 

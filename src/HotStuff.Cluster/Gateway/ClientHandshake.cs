@@ -94,6 +94,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         if (options.Signatures is { } signatures)
         {
             outbox.ClientNonce = hello.Nonce;
+            if (hello.TakesQueryReplies)
+                outbox.BatchAnswers();
             _nonce = ConnectionStatements.NewNonce(options.Runtime);
             welcome.Height = (ulong)signatures.Height().Number;
             welcome.Nonce = _nonce;

@@ -27,6 +27,7 @@ internal sealed class ClientOutbox(
 {
     private readonly FrameSender _sender = new(options.MaxQueuedBytes, traffic, credit.Update);
     private long _sentAt = options.TimeProvider.GetTimestamp();
+    private AnswerBatcher? _answers;
 
     private readonly Lock _announcing = new();
     private bool _followsEpochs;
@@ -105,15 +106,19 @@ internal sealed class ClientOutbox(
         // Clients that do not sign their commands cannot parse a failure.
         if (options.Signatures is null && answer.Outcome != QueryOutcome.Answered)
             return false;
-        return TrySendSigned(FrameType.QueryReply, new QueryReply
+        var reply = new QueryReply
         {
             Id = (ulong)answer.Id,
             Height = (ulong)answer.Height.Number,
             Result = UnsafeByteOperations.UnsafeWrap(answer.Result),
             Outcome = (QueryReply.Types.Outcome)answer.Outcome,
             LatestDigest = digest,
-        });
+        };
+        return _answers?.TrySend(reply, answer.IsFollowed) ?? TrySendSigned(FrameType.QueryReply, reply);
     }
+
+    /// <summary>Lets answers share a signature. The handshake calls it if the client supports that.</summary>
+    public void BatchAnswers() => _answers = new AnswerBatcher(options.TimeProvider, TrySendSigned);
 
     public bool TrySendStatus(long id, NodeStatus status)
     {

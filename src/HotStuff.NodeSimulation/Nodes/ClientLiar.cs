@@ -140,6 +140,9 @@ internal sealed class ClientLiar
                 SendSigned(FrameType.QueryReply, reply);
                 SendSigned(FrameType.QueryReply, reply);
                 return true;
+            case FrameType.QueryReplies:
+                SendSigned(FrameType.QueryReplies, new QueryReplies { Replies = { WireValues.Answers(signed)!.Select(Falsify) } });
+                return true;
             case FrameType.StatusReply:
                 var status = StatusReply.Parser.ParseFrom(signed.Message);
                 status.CommittedHeight = status.ExecutedHeight = FalseNumber(status.ExecutedHeight);

@@ -52,8 +52,8 @@ internal class SendQueue(int maxBytes, int pieceBytes)
 
     protected Lock Gate { get; } = new();
 
-    /// <summary>Sends or queues a frame. Never blocks.</summary>
-    public Sent TrySend<TFrame>(TFrame frame)
+    /// <summary>Sends or queues a frame. Never blocks. A deferred frame may wait for the next frame or for <see cref="Wake"/>.</summary>
+    public Sent TrySend<TFrame>(TFrame frame, bool isDeferred = false)
         where TFrame : IOutgoingFrame, allows ref struct
     {
         var size = frame.Size;
@@ -66,7 +66,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
             _waiting.Expect(size);
             frame.WriteTo(_waiting);
             CountQueued(size);
-            if (_isBusy || _connection is null)
+            if (_isBusy || _connection is null || isDeferred)
                 return Sent.Taken;
             _isBusy = true;
         }

@@ -61,6 +61,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
 
     public Func<ReadOnlyMemory<byte>, (Height, ReadOnlyMemory<byte>)?> OnQuery { get; set; } = query => (new Height(7), query);
 
+    /// <summary>Whether the answer to a query may wait for the next one.</summary>
+    public Func<ReadOnlyMemory<byte>, bool> IsFollowed { get; set; } = _ => false;
+
     /// <summary>Transforms the digest in the answer to a linearizable query.</summary>
     public Func<ByteString, ByteString> OnDigest { get; set; } = digest => digest;
 
@@ -182,7 +185,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         try
         {
             if (OnQuery(query) is var (height, result))
-                OnAnswer(() => connection.TrySendQueryReply(id, height, result));
+                OnAnswer(() => connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result) { IsFollowed = IsFollowed(query) }));
         }
         catch (InvalidOperationException)
         {

@@ -49,6 +49,21 @@ public sealed class ExecutorQueryTests : ActorTests
     }
 
     [Fact]
+    public void An_answer_may_wait_only_for_a_ready_query_of_the_same_connection()
+    {
+        var state = new ReplicatedState(new Fragile(), Samples.Limits);
+        var queries = new QueryScheduler(state, Sys.Log, _counters, new ResultBacklog(), () => { }) { Time = _time };
+        foreach (var ask in new[] { QueryAt(0), QueryAt(0), QueryAt(1), QueryAt(0) with { Asker = "other" } })
+            queries.Ask(ask, TestActor);
+
+        foreach (var isFollowed in new[] { true, false, false })
+        {
+            queries.AnswerNext();
+            Assert.Equal(isFollowed, ExpectMsg<ExecutorActor.Answered>().IsFollowed);
+        }
+    }
+
+    [Fact]
     public void A_query_that_waits_on_an_idle_chain_ends()
     {
         var actor = Start();
