@@ -30,8 +30,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "src/HotStuff.Client/Sessions/LatestCollector.cs",
             "same.Count + notLater >= committee.Quorum",
             "same.Count + notLater >= committee.OneHonest",
-            ["nodes: liars,partition"],
-            ["Linearizable"]),
+            ["nodes: stale"],
+            ["Linearizable", "Rights"]),
         new(
             "a watch above the chain's height is not told",
             "src/HotStuff.Client/KeyValueWatch.cs",

@@ -33,7 +33,11 @@ internal sealed class ClientLiar
         _perMille = dice.Pick([300, 700, 1000]);
     }
 
-    public static void Intercept(SimulatedStream fromClient, SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
+    /// <summary>Whether the liar withholds its own answers to linearizable queries, so that only those of Echo count.</summary>
+    public bool OnlyEchoes { get; set; }
+
+    public static ClientLiar Intercept(
+        SimulatedStream fromClient, SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
     {
         var liar = new ClientLiar(toClient, signer, chain, dice);
         var requests = new FrameTap(isLittleEndian: false, liar.OnRequest);
@@ -43,7 +47,21 @@ internal sealed class ClientLiar
             fromClient.Send(bytes.ToArray());
         };
         toClient.Tap = new FrameTap(isLittleEndian: false, liar.OnResponse).Write;
+        return liar;
     }
+
+    /// <summary>Confirms the answers to linearizable queries in another replica's frame to the same client.</summary>
+    public void Echo(byte[] frame)
+    {
+        foreach (var answer in LatestAnswersIn(frame))
+            SendSigned(FrameType.QueryReply, answer);
+    }
+
+    private static IEnumerable<QueryReply> LatestAnswersIn(byte[] frame) =>
+        TypeOf(frame) == FrameType.Signed
+        && Parse(Parsers.Signed, frame) is { Type: (uint)FrameType.QueryReply or (uint)FrameType.QueryReplies } signed
+            ? WireValues.Answers(signed)!.Where(answer => !answer.LatestDigest.IsEmpty)
+            : [];
 
     private static FrameType TypeOf(byte[] frame) => frame.Length < Frame.HeaderSize ? default : (FrameType)frame[FrameTap.PrefixSize];
 
@@ -105,6 +123,8 @@ internal sealed class ClientLiar
 
     private void OnResponse(byte[] frame)
     {
+        if (OnlyEchoes && LatestAnswersIn(frame).Any())
+            return;
         var lies = _dice.Chance(_perMille);
         if (lies && TypeOf(frame) == FrameType.Replies)
             Falsify(Parse(Parsers.Replies, frame)!);

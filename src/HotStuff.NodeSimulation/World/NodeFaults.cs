@@ -44,6 +44,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("backup", Timing.Once, one => one.BackUp()),
         (Disaster, Timing.Once, _ => { }),
         ("observers", Timing.Once, one => one.AddObservers()),
+        ("stale", Timing.Always, one => one.ConfirmStale()),
     ];
 
     private static readonly FrozenSet<string> SyncResponses =
@@ -363,6 +364,37 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
                 message.Frame[^_dice.Between(40, message.PayloadBytes - 100)] ^= 1;
             return false;
         });
+    }
+
+    /// <summary>An honest replica hears nothing from its peers, and a liar confirms its outdated answers to clients.</summary>
+    private void ConfirmStale()
+    {
+        if (!ToleratesByzantine)
+            return;
+        var behind = _dice.Pick(world.Nodes.Except(Victims).ToList());
+        var liars = new Dictionary<Machine, ClientLiar>();
+        Victim.IsByzantine = true;
+        world.Note($"{behind.Id} will fall behind, and {Victim.Id} repeats its answers");
+        world.PeerTraffic.Rules.Add(message => message.To == behind.Machine && world.Agenda.Now > fault.From / 2 && !world.IsHealed);
+        world.Network.Connected += (near, far, port) =>
+        {
+            if (port != Operator.AddressOf(0).Ports.Client)
+                return;
+            var client = near.Owner.Machine;
+            if (far.Owner.Machine == Victim.Machine)
+            {
+                liars[client] = ClientLiar.Intercept(near, far, Victim.Keys[0], world.Genesis.ChainId, _dice.Fork());
+                liars[client].OnlyEchoes = true;
+            }
+            else if (far.Owner.Machine == behind.Machine)
+            {
+                far.Tap = new FrameTap(isLittleEndian: false, frame =>
+                {
+                    far.Send(frame);
+                    liars.GetValueOrDefault(client)?.Echo(frame);
+                }).Write;
+            }
+        };
     }
 
     /// <summary>A Byzantine member announces that it has moved to the address of another one.</summary>

@@ -8,7 +8,7 @@ internal static class NodeHunts
 {
     private const int Seeds = 60;
 
-    private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "liars,partition"];
+    private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "stale"];
 
     public static IReadOnlyDictionary<string, Action> Searches { get; } =
         Faults.ToDictionary(faults => $"nodes: {faults}", Action (faults) => () => Search(faults), StringComparer.Ordinal);
