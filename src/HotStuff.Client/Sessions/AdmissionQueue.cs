@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 /// <summary>
 /// Passes submitted commands to the batcher in order. Commands wait here while the window is full or a session starts. Not thread-safe.
 /// </summary>
-internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window, CommandBatcher batcher)
+internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window, CommandBatcher batcher, TickTimer ticks)
 {
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly Queue<Submission> _waiting = new();
@@ -24,7 +24,7 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
         if (MayAppend && window.Room > 0)
             batcher.Append(command, completion, tag: 0, index: 0);
         else
-            _waiting.Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
+            Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
     }
 
     /// <summary>Returns the submission if some of its commands have to wait; otherwise null.</summary>
@@ -37,7 +37,7 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
             return null;
 
         var submission = new Submission(sink, commands, tag, _time.GetTimestamp()) { Admitted = admitted };
-        _waiting.Enqueue(submission);
+        Enqueue(submission);
         return submission;
     }
 
@@ -64,6 +64,8 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
     /// <summary>Fails the commands of SubmitAsync that exceeded the overall timeout. SubmitManyAsync waits until canceled.</summary>
     public void AbandonTimedOut(Deliveries deliveries)
     {
+        if (_waiting.Count > 0)
+            ticks.TickSoon();
         foreach (var submission in _waiting)
         {
             var isOld = _time.GetElapsedTime(submission.CreatedAt) >= options.OverallTimeout;
@@ -87,6 +89,12 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
         foreach (var submission in _waiting)
             submission.Abandon(failure, deliveries);
         _waiting.Clear();
+    }
+
+    private void Enqueue(Submission submission)
+    {
+        _waiting.Enqueue(submission);
+        ticks.TickSoon();
     }
 }
 

@@ -10,9 +10,6 @@ namespace HotStuff.Client.Sessions;
 /// </summary>
 internal sealed class ClusterConnection : IAsyncDisposable
 {
-    private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MinTick = TimeSpan.FromMilliseconds(5);
-
     // A quorum ensures an honest estimate of the height. Without one the client proceeds, and at worst renews its session.
     private static readonly TimeSpan MaxWaitForQuorum = TimeSpan.FromMilliseconds(50);
 
@@ -21,7 +18,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private readonly EpochTracker _epochTracker;
     private readonly TaskCompletionSource _enough = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _quorum = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ITimer _timer;
+    private readonly TickTimer _timer;
     private int _isDisposed;
 
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
@@ -35,12 +32,11 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
-        Commands = new CommandPipeline(options, Links, _heights, Queries);
+        _timer = new TickTimer(options.TimeProvider, options.ResendAfter, Tick);
+        Commands = new CommandPipeline(options, Links, _heights, Queries, _timer);
         if (identity is not null)
             Commands.Begin(identity);
-        var period = options.ResendAfter / 4;
-        period = period > MaxTick ? MaxTick : period < MinTick ? MinTick : period;
-        _timer = options.TimeProvider.CreateTimer(_ => Tick(), null, period, period);
+        _timer.TickSoon();
         Links.Start();
     }
 
@@ -136,7 +132,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         {
             if (_options.TimeProvider.GetElapsedTime(start) >= timeout)
                 return false;
-            await Task.Delay(MinTick, _options.TimeProvider, cancellation);
+            await Task.Delay(TickTimer.MinPeriod, _options.TimeProvider, cancellation);
         }
 
         return true;
@@ -222,7 +218,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
                 await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried))).WaitAsync(over.Token);
                 if (_epochTracker.IsUpToDate && kept == Links.Kept)
                     return;
-                await Task.Delay(MinTick, _options.TimeProvider, over.Token);
+                await Task.Delay(TickTimer.MinPeriod, _options.TimeProvider, over.Token);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -242,6 +238,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
+        if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
+            _timer.TickSoon();
         if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
             HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
         if (_quorum.Task.IsCompleted)

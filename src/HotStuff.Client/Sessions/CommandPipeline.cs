@@ -36,13 +36,13 @@ internal sealed class CommandPipeline : IDisposable
     private long _rejections;
 
     /// <summary>Submissions require <see cref="Begin"/> first.</summary>
-    public CommandPipeline(ClientOptions options, LinkPool links, ChainHeights heights, QuerySender queries)
+    public CommandPipeline(ClientOptions options, LinkPool links, ChainHeights heights, QuerySender queries, TickTimer ticks)
     {
         _options = options;
         _heights = heights;
         _links = links;
         _limits = new BatchLimits(options, links.Current);
-        _sender = new SegmentSender(options, links);
+        _sender = new SegmentSender(options, links, ticks);
         _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
         {
             MaxSpan = links.Current.Configuration.Limits.ClientWindow,
@@ -50,7 +50,7 @@ internal sealed class CommandPipeline : IDisposable
             Decided = _sender.Answered,
         };
         _batcher = new CommandBatcher(options, _lock, links, _limits, _window, _sender);
-        _admission = new AdmissionQueue(options, _window, _batcher);
+        _admission = new AdmissionQueue(options, _window, _batcher, ticks);
         _verifier = new ReplyVerifier(options.Genesis, IsNeeded);
         var grants = new GrantPresenter(options, _lock, _batcher, _admission);
         _sessions = new SessionLifecycle(options, _lock, links, heights, queries, _window, _batcher, _admission, grants);

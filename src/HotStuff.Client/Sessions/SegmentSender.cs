@@ -13,7 +13,7 @@ namespace HotStuff.Client.Sessions;
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
 /// </remarks>
-internal sealed class SegmentSender(ClientOptions options, LinkPool links)
+internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickTimer ticks)
 {
     // Keeps a batch that all replicas reject from being resent in a tight loop.
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMilliseconds(10);
@@ -35,6 +35,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links)
     {
         _pending.Add(segment);
         _new.Add(segment);
+        ticks.TickSoon();
     }
 
     public void SendNew()
@@ -52,6 +53,8 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links)
     /// <summary>Sends the batches that are due, oldest first.</summary>
     public void SendDue()
     {
+        if (_pending.Count > 0)
+            ticks.TickSoon();
         var now = _time.GetTimestamp();
         foreach (var segment in Unanswered)
         {
