@@ -7,6 +7,8 @@ public sealed partial class StatementKindTests
     private static readonly string[] SignedByOthers =
         ["hotstuff/commands/1", "hotstuff/grant/1", "hotstuff/grant-use/1", "hotstuff/open-session/1", "hotstuff/read-backup/1"];
 
+    private static readonly string[] OnlyHashed = ["hotstuff/latest-query/1"];
+
     [Fact]
     public void A_signer_process_knows_everything_that_replicas_sign()
     {
@@ -15,7 +17,7 @@ public sealed partial class StatementKindTests
             .Select(match => match.Groups["tag"].Value);
 
         Assert.Equal(
-            signed.Except(SignedByOthers).Order(StringComparer.Ordinal),
+            signed.Except(SignedByOthers).Except(OnlyHashed).Order(StringComparer.Ordinal),
             StatementKind.All.Select(kind => kind.Tag).Order(StringComparer.Ordinal));
     }
 

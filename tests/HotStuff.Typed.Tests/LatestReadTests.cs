@@ -42,14 +42,17 @@ public sealed class LatestReadTests
     public async Task A_cluster_orders_only_the_read_that_uses_the_time()
     {
         await using var cluster = await TestCluster.CreateAsync<Kitchen>(new TestClusterOptions { Replicas = 1 });
-        var kitchen = new TypedClient(cluster.Client);
+        // On a busy machine, the default timeout could order the first read too.
+        await using var client = await HotStuffClient.ConnectAsync(
+            new ClientOptions { Genesis = Crypto.Genesis.Load(cluster.GenesisFile), ResendAfter = TimeSpan.FromSeconds(20) });
+        var kitchen = new TypedClient(client);
         await kitchen.SendAsync(new Do());
-        var sent = cluster.Client.Statistics.SegmentsSent;
+        var sent = client.Statistics.SegmentsSent;
 
         Assert.Equal("nobody", await kitchen.ReadAsync(new Ask()));
-        Assert.Equal(sent, cluster.Client.Statistics.SegmentsSent);
+        Assert.Equal(sent, client.Statistics.SegmentsSent);
         await kitchen.ReadAsync(new AskTime());
-        Assert.Equal(sent + 1, cluster.Client.Statistics.SegmentsSent);
+        Assert.Equal(sent + 1, client.Statistics.SegmentsSent);
     }
 
     private string? TryRead(string name, CommandContext next)

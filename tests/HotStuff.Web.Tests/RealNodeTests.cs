@@ -24,18 +24,18 @@ public sealed class RealNodeTests
         using var client = new HttpClient { BaseAddress = server.Address };
 
         using var put = await client.PutAsync("/kv/colour", new ByteArrayContent("green"u8.ToArray()));
-        var value = await client.GetStringAsync("/kv/colour");
         var state = await client.GetFromJsonElementAsync("/api/v1/node");
         var blocks = await client.GetFromJsonElementAsync("/api/v1/blocks?n=1000");
         var metrics = await client.GetStringAsync("/metrics");
+        var value = await client.GetStringAsync("/kv/colour");
 
         Assert.Equal("1", Assert.Single(put.Headers.GetValues("X-HotStuff-Replies")));
         Assert.Equal("green", value);
         // A PUT is a read and a compare-and-swap.
-        Assert.Equal(3, state.GetProperty("commands").GetInt64());
+        Assert.Equal(2, state.GetProperty("commands").GetInt64());
         Assert.True(state.GetProperty("ready").GetBoolean());
         Assert.Contains(blocks.EnumerateArray(), block => block.GetProperty("commands").GetInt32() == 1 && block.GetProperty("state").GetString() == "committed");
-        Assert.Contains("hotstuff_commands_total{replica=\"r0\"} 3 ", metrics.Replace("} 3\n", "} 3 \n", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.Contains("hotstuff_commands_total{replica=\"r0\"} 2 ", metrics.Replace("} 2\n", "} 2 \n", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
     [Fact]
