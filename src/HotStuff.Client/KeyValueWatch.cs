@@ -110,6 +110,14 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     /// status counts. Elsewhere it must not, or one liar could hide a restore.
     /// </summary>
     private async Task<bool> MayBeOutdatedAsync(CancellationToken cancellation) => client is not IKnownEpochs { HasSignedCommands: true }
-        && (await client.StatusAsync(includeDigest: false, StatusBound, cancellation))
-            .Any(status => status?.Executed.Number >= Place.Height);
+        && (await QuorumStatusAsync(cancellation)).Any(status => status?.Executed.Number >= Place.Height);
+
+    /// <summary>Fewer replicas than a quorum may all be behind.</summary>
+    private async Task<IReadOnlyList<NodeStatus?>> QuorumStatusAsync(CancellationToken cancellation)
+    {
+        var statuses = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);
+        return statuses.Count(status => status is null) <= (statuses.Count - 1) / 3
+            ? statuses
+            : throw new HotStuffClientException(ClientFailure.TimedOut, "no quorum reported its status in time");
+    }
 }

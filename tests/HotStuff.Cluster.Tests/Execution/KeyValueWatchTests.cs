@@ -49,11 +49,13 @@ public sealed class KeyValueWatchTests
         await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(watch));
     }
 
-    [Fact]
-    public async Task A_watch_above_the_chain_is_told_although_its_first_check_timed_out()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_watch_above_the_chain_is_told_by_the_first_check_that_does_not_time_out(bool inStatus)
     {
         await using var client = await ChainOfAsync(new Chain(), 3);
-        var watch = new KeyValueWatch(new FirstReadTimesOut(client), [], new Height(1000));
+        var watch = new KeyValueWatch(new FirstCheckTimesOut(client, inStatus), [], new Height(1000));
         await watch.NextAsync(CancellationToken.None).Soon();
 
         await Assert.ThrowsAsync<OtherHistoryException>(() => watch.NextAsync(CancellationToken.None).Soon());
@@ -103,14 +105,16 @@ public sealed class KeyValueWatchTests
         }
     }
 
-    private sealed class FirstReadTimesOut(IHotStuffClient client) : IHotStuffClient
+    private sealed class FirstCheckTimesOut(IHotStuffClient client, bool inStatus) : IHotStuffClient
     {
         private int _reads;
 
         public ClientStatistics Statistics => client.Statistics;
 
         public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-            _reads++ == 0 ? throw new HotStuffClientException(ClientFailure.TimedOut, "an outage") : client.ReadAsync(command, cancellationToken);
+            _reads++ == 0 && !inStatus
+                ? throw new HotStuffClientException(ClientFailure.TimedOut, "an outage")
+                : client.ReadAsync(command, cancellationToken);
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
             client.QueryAsync(query, cancellationToken);
@@ -119,7 +123,7 @@ public sealed class KeyValueWatchTests
             client.QueryAsync(query, atLeast, cancellationToken);
 
         public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-            client.StatusAsync(includeDigest, timeout, cancellationToken);
+            _reads == 1 ? Task.FromResult<IReadOnlyList<NodeStatus?>>([null]) : client.StatusAsync(includeDigest, timeout, cancellationToken);
 
         public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();
