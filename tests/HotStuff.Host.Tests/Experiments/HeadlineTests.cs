@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Host.Tests.Experiments;
 
-/// <summary>The table that the README quotes measures what users get.</summary>
+/// <summary>The tables of the performance page measure what users get.</summary>
 public sealed class HeadlineTests
 {
     [Fact]
@@ -40,5 +40,5 @@ public sealed class HeadlineTests
     public void The_readme_and_the_performance_page_have_the_same_table() =>
         Assert.Equal(SectionOf("docs/performance.md"), SectionOf("README.md"));
 
-    private static string SectionOf(string page) => Checkout.Read(page).Split("<!-- experiment headline -->")[1].Split("<!-- end of")[0];
+    private static string SectionOf(string page) => Checkout.Read(page).Split("<!-- comparison -->")[1].Split("<!-- end of")[0];
 }
