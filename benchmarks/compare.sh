@@ -2,6 +2,11 @@
 # Measures samples/Auctions, the engine and the key-value store, in turn with etcd if that is installed.
 # docs/benchmarking.md describes the method and the options.
 set -euo pipefail
+# Every option has a value. The benchmark would ignore one without, such as --help, and start its long run.
+if (($# % 2)); then
+  echo 'usage: compare.sh [--parts LIST] [--rounds N] [--sustain SECONDS] [--ports N] [--markdown LIST]' >&2
+  exit 2
+fi
 root=$(cd "$(dirname "$0")/.." && pwd)
 service=$root/samples/Auctions/bin/compare
 
