@@ -8,10 +8,17 @@ namespace HotStuff.Client.Sessions;
 internal sealed class CommandBatcher(
     ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
 {
+    /// <summary>With more commands in flight, further ones are likely to arrive during the linger.</summary>
+    public const int MaxWithoutLinger = 8;
+
+    /// <summary>How long a busy client's batch waits for more commands. Every replica verifies one signature per batch.</summary>
+    public static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(1);
+
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly TraceSender _traces = new(links, options.TimeProvider);
     private volatile ClientIdentity? _identity;
     private SegmentBuilder? _builder;
+    private ITimer? _linger;
     private bool _isOpen;
     private bool _isFlushScheduled;
 
@@ -65,13 +72,20 @@ internal sealed class CommandBatcher(
         sender.SendNew();
     }
 
-    /// <summary>Flushes on the thread pool. Commands that arrive until then share the batch.</summary>
+    /// <summary>Flushes on the thread pool, or after the linger. Commands that arrive until then share the batch.</summary>
     public void ScheduleFlush()
     {
         if (_isFlushScheduled)
             return;
         _isFlushScheduled = true;
-        options.Runtime.Queue(this);
+        if (window.Next - window.Oldest <= MaxWithoutLinger)
+        {
+            options.Runtime.Queue(this);
+            return;
+        }
+
+        _linger ??= _time.CreateTimer(_ => Execute(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _linger.Change(Linger, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Fails all commands in flight, including those of the current batch, and stops their retries.</summary>
@@ -83,7 +97,8 @@ internal sealed class CommandBatcher(
             window.Fail(segment, failure, isFinal: true, deliveries);
     }
 
-    void IThreadPoolWorkItem.Execute()
+    /// <summary>Runs the scheduled flush.</summary>
+    public void Execute()
     {
         lock (gate)
         {
