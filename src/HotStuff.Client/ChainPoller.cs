@@ -1,3 +1,5 @@
+using HotStuff.Client.Sessions;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client;
@@ -18,6 +20,8 @@ internal sealed class ChainPoller(IHotStuffClient client)
 
     private int _singleSteps;
     private Task<IReadOnlyList<NodeStatus?>>? _status;
+    private Subscription? _subscription;
+    private long? _subscribedAt;
 
     /// <summary>The height of the last query.</summary>
     public Height UpTo { get; private set; }
@@ -25,16 +29,40 @@ internal sealed class ChainPoller(IHotStuffClient client)
     /// <summary>A height that an honest replica has reached; null at first and after a failure.</summary>
     public Height? Reached { get; private set; }
 
+    /// <summary>The topic whose pages replicas push between queries; null to use only queries.</summary>
+    internal byte[]? Topic { get; init; }
+
+    /// <summary>Whether the last response is a pushed page, which starts after the previous <see cref="UpTo"/>.</summary>
+    internal bool IsPushed { get; private set; }
+
     /// <summary>
     /// Queries later blocks, or the same ones if <paramref name="hasMore"/>. It keeps retrying while the chain is unavailable or idle.
     /// </summary>
     public async Task<ReadOnlyMemory<byte>> NextAsync(Func<Height, byte[]> query, bool hasMore, CancellationToken cancellation)
     {
+        var isRenewal = false;
+        if (!hasMore && _subscription is { } subscription)
+        {
+            if (await subscription.NextAsync(cancellation) is { } pushed)
+            {
+                IHostedClient.RuntimeOf(client).Reached(RarePath.PagePushed);
+                (UpTo, Reached, IsPushed) = (pushed.Height, Reached > pushed.Height ? Reached : pushed.Height, true);
+                return pushed.Result;
+            }
+
+            // Unless all replicas took part, only a query for the next block is certain to reach one that has it.
+            (_subscription, isRenewal) = (null, subscription.IsComplete);
+        }
+
+        IsPushed = false;
         while (true)
         {
             try
             {
-                UpTo = Reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached);
+                UpTo = Reached is not { } reached ? Height.Genesis : hasMore ? UpTo : isRenewal ? reached : await NextHeightAsync(reached);
+                // Subscribe first, so that the query checks the history of the replicas that push.
+                if (Reached is not null && !hasMore)
+                    Subscribe(isRenewal);
                 // Check the height of the response. On chains with unsigned commands, replicas may respond from below the requested height.
                 if (await client.QueryAsync(query(UpTo), UpTo, cancellation) is var answer && answer.Height >= UpTo)
                 {
@@ -50,8 +78,22 @@ internal sealed class ChainPoller(IHotStuffClient client)
             // Forget the height and start again, since a salvage may have lowered it.
             Reached = null;
             _status = null;
+            _subscription = null;
             await Task.Delay(Pause, IHostedClient.RuntimeOf(client).Time, cancellation);
         }
+    }
+
+    /// <summary>Replicas that decline are not asked again with every query.</summary>
+    private void Subscribe(bool isRenewal)
+    {
+        if (Topic is null || client is not IHostedClient { Runtime.Time: var time } hosted
+            || (!isRenewal && _subscribedAt is { } last && time.GetElapsedTime(last) < Frame.SubscriptionLifetime / 2))
+        {
+            return;
+        }
+
+        _subscribedAt = time.GetTimestamp();
+        _subscription = hosted.TrySubscribe(Topic, UpTo);
     }
 
     private async Task<Height> NextHeightAsync(Height reached)

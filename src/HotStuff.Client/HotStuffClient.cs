@@ -305,6 +305,8 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellation = default) =>
         _connection.Queries.StatusAsync(_connection.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
 
+    Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => _connection.Subscriptions.TryOpen(topic, after, ClientId);
+
     /// <summary>Retries once if the replicas have forgotten the client's grant.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)
     {

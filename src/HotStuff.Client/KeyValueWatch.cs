@@ -12,7 +12,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
 
-    private readonly ChainPoller _poller = new(client);
+    private readonly ChainPoller _poller = new(client) { Topic = new ChangesQuery(prefix, After: default, UpTo: 0).Write() };
     private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
     private bool _hasMore;
     private bool _hasBegun;
@@ -71,7 +71,13 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
 
     private async Task<ReadOnlyMemory<byte>> AskAsync(CancellationToken cancellation)
     {
-        var answer = await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number, _last).Write(), _hasMore, cancellation);
+        byte[] Query(Height upTo) => new ChangesQuery(prefix, Place, upTo.Number, _last).Write();
+
+        // A pushed page would repeat changes that the watch has, and its history would not be checked.
+        var isAhead = Place.Height > _poller.UpTo.Number;
+        var answer = await _poller.NextAsync(Query, _hasMore, cancellation);
+        if (isAhead && _poller.IsPushed)
+            answer = await _poller.NextAsync(Query, hasMore: true, cancellation);
         // Replicas of data format 3 cannot check the history.
         return answer.Span is [KeyValueChanges.CheckedPage or KeyValueChanges.OtherHistory or KeyValueChanges.Gone, ..]
             ? answer

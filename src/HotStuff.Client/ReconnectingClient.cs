@@ -75,6 +75,8 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
     /// <summary>For service containers that dispose synchronously.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
+    Sessions.Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => (_client as IHostedClient)?.TrySubscribe(topic, after);
+
     private async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
     {
         var client = _client ?? await ConnectAsync(cancellationToken);

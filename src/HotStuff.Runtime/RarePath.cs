@@ -1,6 +1,6 @@
 namespace HotStuff;
 
-/// <summary>Code paths that only faults reach; see <see cref="HostRuntime.Reached"/>.</summary>
+/// <summary>Code paths that only faults reach, or that a fallback would hide; see <see cref="HostRuntime.Reached"/>.</summary>
 internal enum RarePath
 {
     BlocksFetched,
@@ -18,4 +18,5 @@ internal enum RarePath
     EpochJoinedAtCheckpoint,
     SessionExpired,
     SlowReaderDisconnected,
+    PagePushed,
 }

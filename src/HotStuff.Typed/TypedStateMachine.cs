@@ -15,7 +15,8 @@ namespace HotStuff.Typed;
 /// numbers, and do no I/O. A command that is rejected or throws changes nothing.
 /// </remarks>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
-public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine, ITimedMachine
+public abstract partial class TypedStateMachine
+    : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine, ITimedMachine, IChangeFeed
 {
     internal const long DefaultMaxStoredResponseBytes = 1024 * 1024 * 1024;
 

@@ -22,6 +22,7 @@ public sealed class SeedTests
         ["EpochJoinedAtCheckpoint"] = "reconfigure,restore",
         ["SessionExpired"] = "clients",
         ["SlowReaderDisconnected"] = "clients",
+        ["PagePushed"] = "liars",
     };
 
     [Fact]

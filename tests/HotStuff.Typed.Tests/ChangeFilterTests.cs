@@ -50,6 +50,20 @@ public sealed class ChangeFilterTests
     }
 
     [Fact]
+    public void A_pushed_page_has_the_same_filter_as_a_query_and_only_the_next_block()
+    {
+        var (accounts, page) = (AfterPayment(), new ArrayBufferWriter<byte>());
+        var expected = PageFor(Beta, accounts, default);
+        accounts.Run(Command(4, "Open", """{"account":"c"}"""), height: 5, grant: Beta, format: 2);
+        var feed = (IChangeFeed)accounts;
+
+        Assert.True(feed.FiltersFor(Beta));
+        Assert.Null(feed.WriteNextPage([(byte)RequestKind.Tick], after: default, Beta, page));
+        Assert.Equal((1L, 5L), (feed.WriteNextPage(PageRequest.Topic, after: default, Beta, page)!.Value.Number, feed.LastChanged.Number));
+        Assert.Equal(expected, page.WrittenSpan.ToArray());
+    }
+
+    [Fact]
     public void A_grant_with_a_scope_may_read_a_feed_that_has_a_filter()
     {
         var scoped = Grant("api", ClientRights.Read, scope: "other", authority: 2);

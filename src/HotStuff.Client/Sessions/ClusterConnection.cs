@@ -32,6 +32,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
+        Subscriptions = new Subscriptions(options, Links);
         _timer = new TickTimer(options.TimeProvider, options.ResendAfter, Tick);
         Commands = new CommandPipeline(options, Links, _heights, Queries, _timer);
         if (identity is not null)
@@ -50,6 +51,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public CommandPipeline Commands { get; }
 
     public QuerySender Queries { get; }
+
+    public Subscriptions Subscriptions { get; }
 
     public EpochChain Epochs => _epochTracker.Chain;
 
@@ -148,6 +151,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public void LinkDown(ReplicaLink link)
     {
         Commands.LinkDown(link);
+        Subscriptions.LinkDown(link);
         if (Refused(ClientProtocol.Refused.Types.Reason.WrongChain) is { } chain)
             _enough.TrySetException(Failures.WrongChain(_options.Genesis.ChainId, chain));
         else if (Refused(ClientProtocol.Refused.Types.Reason.WrongVersion) is { } version)
@@ -241,7 +245,11 @@ internal sealed class ClusterConnection : IAsyncDisposable
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
         if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
+        {
             HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
+            Subscriptions.EndAll();
+        }
+
         if (_quorum.Task.IsCompleted)
             return;
         var current = Links.Current;

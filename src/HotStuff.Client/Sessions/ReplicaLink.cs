@@ -231,12 +231,12 @@ internal sealed class ReplicaLink(
 
     /// <summary>Requires the replica's signature on chains with signed commands.</summary>
     /// <remarks>
-    /// Results, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A rejected connection
-    /// has the same effect as a failed one.
+    /// Results, pushes, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A rejected
+    /// connection has the same effect as a failed one.
     /// </remarks>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
-        if (!IsAuthenticated
+        if (!IsAuthenticated || type == FrameType.Push
             || type is FrameType.Refused or FrameType.Replies or FrameType.EpochBegan or FrameType.Handovers or FrameType.AddressNotices)
             return HandleMessage(type, bytes, sender);
         if (type == FrameType.Rejected && IsUp && Frame.TryParse(Parsers.Rejected, bytes, out var rejected) && rejected.IsPostponement())
@@ -314,6 +314,9 @@ internal sealed class ReplicaLink(
                 return true;
             case (FrameType.QueryReply, true) when Frame.TryParse(Parsers.QueryReply, bytes, out var reply):
                 handler.QueryAnswered(this, reply);
+                return true;
+            case (FrameType.Push, true) when Frame.TryParse(Parsers.Push, bytes, out var push):
+                handler.Subscriptions.Pushed(this, push);
                 return true;
             case (FrameType.StatusReply, true) when Frame.TryParse(Parsers.StatusReply, bytes, out var status):
                 handler.StatusAnswered(this, status);

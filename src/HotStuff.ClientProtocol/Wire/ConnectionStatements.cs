@@ -12,6 +12,9 @@ internal static class ConnectionStatements
 
     private const int MaxTag = 1 + 32;
 
+    /// <summary>The nonce of a pushed page. Replaying one is harmless, because it states a fact about committed blocks.</summary>
+    public static ByteString AnyConnection { get; } = ByteString.CopyFrom(new byte[NonceSize]);
+
     public static ByteString NewNonce(HostRuntime runtime) => UnsafeByteOperations.UnsafeWrap(runtime.RandomBytes(NonceSize));
 
     /// <summary>Bytes signed with the session key to open a session.</summary>

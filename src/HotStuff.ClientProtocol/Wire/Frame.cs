@@ -32,6 +32,8 @@ internal enum FrameType : byte
     BackupRequest = 19,
     BackupReply = 20,
     QueryReplies = 21,
+    Subscribe = 22,
+    Push = 23,
 }
 
 /// <summary>Outcome of reading a frame.</summary>
@@ -82,6 +84,9 @@ internal static class Frame
 
     /// <summary>Frame limit for an epoch proposal.</summary>
     public const int MaxProposalBytes = NextEpoch.MaxFileBytes + Overhead;
+
+    /// <summary>Both sides end a subscription after this time, without a message.</summary>
+    public static readonly TimeSpan SubscriptionLifetime = TimeSpan.FromSeconds(2);
 
     /// <summary>Both sides derive the version from the genesis file.</summary>
     public static uint VersionOf(ProtocolLimits limits) => limits.Format.AuthenticatesConnections ? SignedProtocolVersion : ProtocolVersion;
@@ -161,6 +166,9 @@ internal static class Parsers
     public static readonly MessageParser<QueryRequest> QueryRequest = Discarding(ClientProtocol.QueryRequest.Parser);
     public static readonly MessageParser<QueryReply> QueryReply = Discarding(ClientProtocol.QueryReply.Parser);
     public static readonly MessageParser<QueryReplies> QueryReplies = Discarding(ClientProtocol.QueryReplies.Parser);
+    public static readonly MessageParser<Subscribe> Subscribe = Discarding(ClientProtocol.Subscribe.Parser);
+    public static readonly MessageParser<Push> Push = Discarding(ClientProtocol.Push.Parser);
+    public static readonly MessageParser<PushedPage> PushedPage = Discarding(ClientProtocol.PushedPage.Parser);
     public static readonly MessageParser<KeyProofs> KeyProofs = Discarding(ClientProtocol.KeyProofs.Parser);
     public static readonly MessageParser<StatusRequest> StatusRequest = Discarding(ClientProtocol.StatusRequest.Parser);
     public static readonly MessageParser<StatusReply> StatusReply = Discarding(ClientProtocol.StatusReply.Parser);

@@ -17,6 +17,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly ExecutorSetup _setup;
     private readonly Height _committed;
     private readonly QueryScheduler _queries;
+    private readonly ChangePusher _pusher;
     private readonly DigestScheduler _digests;
     private readonly ResultBacklog _backlog = new();
     private readonly BlockQueue _blocks;
@@ -36,6 +37,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, pause => ExecuteAfter(pause, self));
         setup.Backend.Failed = () => self.Tell(new StateFailed());
         _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(answer)) { Time = setup.Time };
+        _pusher = new ChangePusher(setup.State, _queries, _backlog, self, setup.Gateway);
         _digests = new DigestScheduler(
             setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
     }
@@ -84,7 +86,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case ExecuteMore:
                 _blocks.Continue();
-                _queries.OnExecuted();
+                WakeReaders();
                 break;
             case StateFailed:
                 _setup.Backend.ThrowIfFailed();
@@ -126,9 +128,16 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _queries.Ask(ask, Sender);
                 WatchQueries();
                 break;
+            case Subscriber subscriber:
+                _pusher.Add(subscriber);
+                WatchQueries();
+                break;
+            case ChangePusher.Due due:
+                _pusher.OnDue(due.Subscriber);
+                break;
             case ExpireQueries:
                 _isWatchingQueries = false;
-                _queries.OnExecuted();
+                WakeReaders();
                 WatchQueries();
                 break;
             case MayProve asked when State.WhyNotProve(asked.Client) is { } denial:
@@ -148,6 +157,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case AnswerQuery:
                 _queries.AnswerNext();
+                WatchQueries();
                 break;
             case AnswerDigests:
                 _digests.Answer();
@@ -167,7 +177,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void Execute()
     {
         _blocks.Execute();
+        WakeReaders();
+    }
+
+    private void WakeReaders()
+    {
         _queries.OnExecuted();
+        _pusher.OnExecuted();
     }
 
     /// <summary>Akka's timers are too coarse for pauses of a few milliseconds.</summary>
@@ -197,7 +213,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// </summary>
     private void WatchQueries()
     {
-        if (_isWatchingQueries || !_queries.HasWaiting)
+        if (_isWatchingQueries || !(_queries.HasWaiting || _pusher.HasWaiting))
             return;
         _isWatchingQueries = true;
         Timers.StartSingleTimer(nameof(ExpireQueries), new ExpireQueries(), QueryScheduler.MaxWait / 2);
@@ -237,7 +253,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         if (_recovery.IsMissing)
             AskForState();
         PublishHeight();
-        _queries.OnExecuted();
+        _pusher.OnRestored();
+        WakeReaders();
     }
 
     private void AskForState()

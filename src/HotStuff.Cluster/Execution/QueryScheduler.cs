@@ -44,21 +44,20 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
-    public void LookUp(CommandSegment segment, IActorRef asker, object ifNotExecuted)
+    public void LookUp(CommandSegment segment, IActorRef asker, object ifNotExecuted) => Schedule(segment.Client, () =>
     {
-        _ready.Add(segment.Client, () =>
-        {
-            var results = state.FindResults(segment);
-            asker.Tell(results is null ? ifNotExecuted : new ExecutorActor.Executed([results]));
-            backlog.Add(asker, results?.Encoded.Length ?? 0);
-        });
-        ScheduleNext();
-    }
+        var results = state.FindResults(segment);
+        asker.Tell(results is null ? ifNotExecuted : new ExecutorActor.Executed([results]));
+        backlog.Add(asker, results?.Encoded.Length ?? 0);
+    });
 
     /// <summary>Schedules an operator's view like a query. All operators together count as one client.</summary>
-    public void Inspect(Inspect inspect, IActorRef asker)
+    public void Inspect(Inspect inspect, IActorRef asker) => Schedule(typeof(Inspect), () => asker.Tell(inspect.ReplyFrom(state)));
+
+    /// <summary>Runs a read of the state in the client's fair turn.</summary>
+    public void Schedule(object client, Action read)
     {
-        _ready.Add(typeof(Inspect), () => asker.Tell(inspect.ReplyFrom(state)));
+        _ready.Add(client, read);
         ScheduleNext();
     }
 
@@ -99,11 +98,7 @@ internal sealed class QueryScheduler(
     private static void Wake(ExecutorActor.Ask ask, IActorRef asker) =>
         ask.Waiting!.End(ask.Query.Length, () => asker.Tell(ask with { Waiting = null }, ActorRefs.NoSender));
 
-    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
-    {
-        _ready.Add(ask.Asker, () => Answer(ask, asker));
-        ScheduleNext();
-    }
+    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker) => Schedule(ask.Asker, () => Answer(ask, asker));
 
     private void Answer(ExecutorActor.Ask ask, IActorRef asker)
     {

@@ -100,6 +100,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             welcome.Height = (ulong)signatures.Height().Number;
             welcome.Nonce = _nonce;
             welcome.ServesLatest = options.ReadIndex is not null;
+            welcome.PushesChanges = options.Subscribed is not null;
         }
 
         outbox.TrySendSigned(FrameType.Welcome, welcome);

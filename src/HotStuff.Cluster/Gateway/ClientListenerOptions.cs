@@ -80,6 +80,9 @@ public sealed record ClientListenerOptions
     /// <summary>Requests per second for all throttled connections together: about a tenth of a core.</summary>
     internal double MaxOverheadRate { get; init; } = 1000;
 
+    /// <summary>Takes each new subscription, without blocking; null if the replica pushes no changes.</summary>
+    internal Action<Subscriber>? Subscribed { get; init; }
+
     internal Action<string>? Warn { get; init; }
 
     internal ClientTraces? Traces { get; init; }

@@ -117,6 +117,15 @@ internal sealed class ClientOutbox(
         return _answers?.TrySend(reply, answer.IsFollowed) ?? TrySendSigned(FrameType.QueryReply, reply);
     }
 
+    /// <summary>Sends a subscription's page, or declines if there is none. Either returns the credit of one query.</summary>
+    public void Push(ulong id, SignablePage? page)
+    {
+        var push = new Push { Id = id, Page = page?.TrySign(options.Signatures!.Signer, options.Committee.Chain) };
+        // Results must not wait in the gateway for a system call per subscriber.
+        OnQueued(_sender.TrySendSoon(FrameType.Push, push, options.Runtime));
+        credit.ReleaseQuery();
+    }
+
     /// <summary>Lets answers share a signature. The handshake calls it if the client supports that.</summary>
     public void BatchAnswers() => _answers = new AnswerBatcher(options.TimeProvider, TrySendSigned);
 
@@ -162,9 +171,14 @@ internal sealed class ClientOutbox(
         return false;
     }
 
-    public bool TrySend(FrameType type, IMessage message)
+    public bool TrySend(FrameType type, IMessage message) => OnQueued(_sender.TrySend(type, message));
+
+    /// <summary>Tells the client why it is about to be disconnected. A full queue does not change that reason.</summary>
+    public void SendLast(FrameType type, IMessage message) => _sender.TrySend(type, message);
+
+    private bool OnQueued(bool isQueued)
     {
-        if (!_sender.TrySend(type, message))
+        if (!isQueued)
         {
             disconnect(ClientDisconnect.SlowReader);
             return false;
@@ -176,7 +190,4 @@ internal sealed class ClientOutbox(
             checkBacklog();
         return true;
     }
-
-    /// <summary>Tells the client why it is about to be disconnected. A full queue does not change that reason.</summary>
-    public void SendLast(FrameType type, IMessage message) => _sender.TrySend(type, message);
 }

@@ -147,8 +147,11 @@ public sealed partial class GatewayActor : UntypedActor
             case ExecutorActor.Highest highest:
                 _clients.Find(highest.Client)?.HighestExecuted = highest.Sequence;
                 break;
-            case ExecutorActor.Ask query:
-                _executor.Tell(query);
+            case ExecutorActor.Ask or Subscriber:
+                _executor.Tell(message);
+                break;
+            case ChangePusher.PageRead read:
+                read.Subscriber.Push(read.Page);
                 break;
             case ExecutorActor.Answered answered:
                 ((ClientConnection)answered.Asker).TrySendAnswer(answered);

@@ -52,7 +52,7 @@ internal sealed class RequestDispatcher(
 
     public ClientDisconnect? Dispatch(FrameType type, ReadOnlySequence<byte> message)
     {
-        if (type is not (FrameType.Submit or FrameType.QueryRequest))
+        if (type is not (FrameType.Submit or FrameType.QueryRequest or FrameType.Subscribe))
             throttle.Charge(message.Length);
         return (type, handshake.IsWelcome) switch
         {
@@ -63,6 +63,7 @@ internal sealed class RequestDispatcher(
             (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) =>
                 submit.TraceParent.IsEmpty ? OnSubmit(submit) : OnTraceParent(submit),
             (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => OnQuery(query),
+            (FrameType.Subscribe, true) when Frame.TryParse(Parsers.Subscribe, message, out var request) => OnSubscribe(request),
             (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => OnStatus(status),
             (FrameType.AddressNotices, true)
                 when options.Addresses is { } addresses && Frame.TryParse(Parsers.AddressNotices, message, out var notices) =>
@@ -194,6 +195,25 @@ internal sealed class RequestDispatcher(
         var index = options.ReadIndex?.Value ?? new ReadIndex(Epoch.Genesis, new Height(long.MaxValue));
         var digest = ConnectionStatements.LatestQuery(index.Epoch, Client, request.LatestNonce, request.Query);
         handler.QueriedLatest(connection, (long)request.Id, request.Query.Memory, index.Height, digest);
+    }
+
+    private ClientDisconnect? OnSubscribe(Subscribe request)
+    {
+        if (options is not { Signatures: not null, Subscribed: { } subscribed } || request.Topic.Length > options.MaxQueryBytes)
+            return ClientDisconnect.BadMessage;
+        credit.TakeQuery();
+        if (connection.WaitingQueries.TryBegin(request.Topic.Length))
+        {
+            var epoch = options.Epochs?.Current.Epoch ?? Epoch.Genesis;
+            subscribed(new Subscriber(request, Client, epoch, connection.WaitingQueries, credit, outbox, options.TimeProvider));
+        }
+        else
+        {
+            throttle.Charge(request.Topic.Length);
+            outbox.Push(request.Id, page: null);
+        }
+
+        return null;
     }
 
     private ClientDisconnect? OnStatus(StatusRequest request)

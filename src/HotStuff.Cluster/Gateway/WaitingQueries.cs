@@ -47,11 +47,17 @@ internal sealed class WaitingQueries(ReadingCredit reading, SharedCredit shared,
     /// </summary>
     public void End(int queryBytes, Action resume) => reading.TakeQueryLater(isOpen =>
     {
-        lock (_lock)
-            Count(-(queryBytes + Overhead));
+        Release(queryBytes);
         if (isOpen)
             resume();
     });
+
+    /// <summary>Ends a wait that needs no response.</summary>
+    public void Release(int queryBytes)
+    {
+        lock (_lock)
+            Count(-(queryBytes + Overhead));
+    }
 
     private void Count(int bytes)
     {

@@ -46,6 +46,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Version = epochs.LatestVersion > 1 ? $"{ProgramVersion.Text}, rules {epochs.LatestVersion}" : ProgramVersion.Text,
             Signatures = actors.ClientSignatures,
             ReadIndex = actors.ReadIndex,
+            Subscribed = subscriber => actors.Gateway.Tell(subscriber, sender: null),
             Traces = actors.ClientTraces,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,

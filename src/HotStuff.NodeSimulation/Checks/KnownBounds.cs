@@ -32,7 +32,7 @@ internal static class KnownBounds
             // The limit is in bytes, and the queued frames are batches and blocks.
             (settings.Consensus.MaxQueuedBytes / 64, ["PeerSendQueue._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),
-            (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting"]),
+            (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting", "ChangePusher._waiting"]),
         ];
         return bounds.SelectMany(row => row.Names.Select(name => KeyValuePair.Create(name, row.Bound)))
             .ToDictionary(StringComparer.Ordinal);

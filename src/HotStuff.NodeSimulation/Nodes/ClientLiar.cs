@@ -128,6 +128,8 @@ internal sealed class ClientLiar
         var lies = _dice.Chance(_perMille);
         if (lies && TypeOf(frame) == FrameType.Replies)
             Falsify(Parse(Parsers.Replies, frame)!);
+        else if (lies && TypeOf(frame) == FrameType.Push && Parse(Parsers.Push, frame) is { Page: not null } push)
+            Falsify(push);
         else if (!lies || TypeOf(frame) != FrameType.Signed || !TryFalsify(Parse(Parsers.Signed, frame)!))
             _toClient.Send(frame);
     }
@@ -149,6 +151,16 @@ internal sealed class ClientLiar
         // Twice, in case the client counts messages instead of replicas.
         Send(FrameType.Replies, replies);
         Send(FrameType.Replies, replies);
+    }
+
+    private void Falsify(Push push)
+    {
+        var page = PushedPage.Parser.ParseFrom(push.Page.Message);
+        page.Page = _dice.Pick([page.Page, Altered(page.Page)]);
+        page.Height = FalseNumber(page.Height);
+        push.Page = ConnectionStatements.Sign(_signer, _chain, ConnectionStatements.AnyConnection, FrameType.Push, page);
+        Send(FrameType.Push, push);
+        Send(FrameType.Push, push);
     }
 
     private bool TryFalsify(Signed signed)

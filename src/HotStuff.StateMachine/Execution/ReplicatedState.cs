@@ -175,13 +175,20 @@ public sealed partial class ReplicatedState
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
     public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        var grant = _clients.GrantOf(client);
-        if (_clients.Access?.WhyNotQuery(grant, Now, _machine, query) is { } denial)
+        if (WhyNotQuery(client, query, out var grant) is { } denial)
             return denial;
         _machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = _limits.Format.SeparatesAuthorities }, query, result);
         ThrowIfFailed();
         return null;
     }
+
+    internal string? WhyNotQuery(ClientId client, ReadOnlySpan<byte> query, out ClientGrant? grant)
+    {
+        grant = _clients.GrantOf(client);
+        return _clients.Access?.WhyNotQuery(grant, Now, _machine, query);
+    }
+
+    internal IChangeFeed? Feed => _machine as IChangeFeed;
 
     /// <summary>Answers a query in place of an ordered read; false if it is denied, or if only a block gives the right answer.</summary>
     internal bool TryQueryLatest(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)

@@ -105,6 +105,9 @@ internal sealed class KeyValueChanges
     // All changes after this position are retained. Null while the height is unknown.
     private ChangePlace? _complete = ChangePlace.EndOf(Height.Genesis);
 
+    /// <inheritdoc cref="IChangeFeed.LastChanged"/>
+    public Height LastChanged => new(_chunks is [.., var last] ? last.Last.Height : _complete?.Height ?? long.MaxValue);
+
     /// <summary>Parses a response; null unless it is a page of results.</summary>
     public static ChangesPage? TryReadPage(ReadOnlySpan<byte> answer)
     {
@@ -198,6 +201,17 @@ internal sealed class KeyValueChanges
 
         page.Advance(writer.Length);
         page.Write(changes.WrittenSpan);
+    }
+
+    /// <inheritdoc cref="IChangeFeed.WriteNextPage"/>
+    public Height? WriteNextPage(byte[] prefix, Height after, IBufferWriter<byte> page)
+    {
+        var start = ChangePlace.EndOf(after);
+        if (_complete?.IsAfter(start) != false || _chunks.Find(chunk => chunk.Last.IsAfter(start)) is not { } first)
+            return null;
+        var height = first.Blocks.Find(block => block.Height > after.Number).Height;
+        WritePage(new ChangesQuery(prefix, start, height, Last: default(ChangedBlock)), page);
+        return new Height(height);
     }
 
     private static ChangePlace Read(

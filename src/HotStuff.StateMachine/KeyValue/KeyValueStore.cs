@@ -10,7 +10,7 @@ namespace HotStuff.StateMachine;
 /// A replicated key-value store: <see cref="KeyValueCommand"/> builds its commands, and <see cref="KeyValueResult"/> parses its results.
 /// Keys and values are byte strings; keys are ordered by their bytes. Each replica keeps the store in memory or on disk.
 /// </summary>
-public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachine
+public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachine, IChangeFeed
 {
     /// <summary>Maximum total size of a scan's entries in bytes, unless the first entry alone is larger.</summary>
     public const int MaxScanBytes = 64 * 1024;
@@ -23,6 +23,8 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     public int Count => checked((int)_store.Entries.Count);
 
     EntryStore IStoredMachine.Store => _store;
+
+    Height IChangeFeed.LastChanged => _changes.LastChanged;
 
     /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result)
@@ -47,6 +49,9 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     }
 
     void IStoredMachine.OnRestored(Height height) => _changes.Restart(height);
+
+    Height? IChangeFeed.WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page) =>
+        ChangesQuery.TryRead(topic) is { } query ? _changes.WriteNextPage(query.Prefix, after, page) : null;
 
     /// <inheritdoc/>
     public string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)

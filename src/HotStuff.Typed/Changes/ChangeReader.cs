@@ -2,10 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <summary>Reads the change feed page by page. Every request checks that the chain still has the reader's last change.</summary>
+/// <summary>Reads the change feed page by page. Every query checks that the chain still has the reader's last change.</summary>
 internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
 {
-    private readonly ChainPoller _poller = new(client);
+    private readonly ChainPoller _poller = new(client) { Topic = PageRequest.Topic };
     private PageRequest _next = next;
 
     /// <summary>The last change before the next page; null if the reader starts at a height and has not read a change yet.</summary>
@@ -62,7 +62,12 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             }
 
             (var changes, HasMore) = PageOf(answer, _next);
-            if (changes is [.., var last])
+            // A reader can start ahead of the replicas' height. Then it has the changes that they push, or some of them.
+            if (_poller.IsPushed && !_next.StartsWith(changes[0]))
+            {
+                HasMore = true;
+            }
+            else if (changes is [.., var last])
             {
                 _next = _next with { After = last.Number, History = last.Position.History };
                 return changes;

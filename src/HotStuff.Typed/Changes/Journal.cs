@@ -83,6 +83,15 @@ internal static class Journal
         page.Write(changes.WrittenSpan);
     }
 
+    public static Height LastChanged(EntryStore store, in Clock clock) => new(HeightOf(store, clock.LastChange) ?? clock.DroppedHeight);
+
+    /// <summary>The request for the first block with changes after a height; null if there is none, or if its changes are gone.</summary>
+    public static PageRequest? RequestForNextBlock(EntryStore store, in Clock clock, Height after)
+    {
+        var last = LastBelow(store, clock, after.Number + 1);
+        return after.Number >= clock.DroppedHeight && HeightOf(store, last + 1) is { } height ? new PageRequest(last, 0, height) : null;
+    }
+
     /// <summary>Parses a page of results without its first byte; null if it is malformed.</summary>
     public static (List<Change> Changes, bool HasMore)? TryReadPage(ReadOnlySpan<byte> page)
     {
@@ -128,14 +137,16 @@ internal static class Journal
 
     private static byte[] KeyOf(long number) => OwnKeys.Of(OwnEntry.Change, number);
 
+    private static long? HeightOf(EntryStore store, long number) =>
+        store.Entries.TryGet(KeyOf(number), out var change) ? ChangeEncoding.HeightOf(change) : null;
+
     private static long LastBelow(EntryStore store, in Clock clock, long height)
     {
         var (low, high) = (clock.LastDropped, clock.LastChange);
         while (low < high)
         {
             var middle = high - ((high - low) / 2);
-            var isBelow = store.Entries.TryGet(KeyOf(middle), out var change) && ChangeEncoding.HeightOf(change) < height;
-            (low, high) = isBelow ? (middle, high) : (low, middle - 1);
+            (low, high) = HeightOf(store, middle) < height ? (middle, high) : (low, middle - 1);
         }
 
         return low;

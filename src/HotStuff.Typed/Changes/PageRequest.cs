@@ -22,6 +22,9 @@ internal readonly record struct PageRequest(long After, long From, long UpTo, lo
 
     private const int Bytes = 3 * 8;
 
+    /// <summary>The only topic of the typed change feed.</summary>
+    public static byte[] Topic { get; } = default(PageRequest).Write();
+
     public static bool IsLength(int length) => length is Bytes or Bytes + 8;
 
     public static PageRequest Read(ReadOnlySpan<byte> body)
@@ -29,6 +32,8 @@ internal readonly record struct PageRequest(long After, long From, long UpTo, lo
         var reader = new CanonicalReader(body);
         return new PageRequest(reader.Int64(), reader.Int64(), reader.Int64(), body.Length > Bytes ? reader.Int64() : null);
     }
+
+    public bool StartsWith(Change change) => After < 0 ? change.Height.Number >= From : change.Number == After + 1;
 
     public byte[] Write()
     {

@@ -17,6 +17,8 @@ public abstract partial class TypedStateMachine
     // Leaves room for the framing of a result.
     private const int MaxReadBytes = ClientTable.MaxLongBytes - 1024;
 
+    Height IChangeFeed.LastChanged => Journal.LastChanged(_store, Clock.Read(_store));
+
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         _clock = Clock.Read(_store);
@@ -66,6 +68,29 @@ public abstract partial class TypedStateMachine
         var answer = RunQuery(request.Body);
         result.Write(answer);
         return !_hasReadNow && answer.Length <= MaxReadBytes;
+    }
+
+    bool IChangeFeed.FiltersFor(ClientGrant grant)
+    {
+        (_clock, Caller) = (Clock.Read(_store), grant);
+        State.Begin(isCommand: false);
+        try
+        {
+            return ChangeFilterFor(grant) is not null;
+        }
+        finally
+        {
+            State.End();
+        }
+    }
+
+    Height? IChangeFeed.WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page)
+    {
+        (_clock, Caller) = (Clock.Read(_store), grant);
+        if (!topic.SequenceEqual(PageRequest.Topic) || Journal.RequestForNextBlock(_store, _clock, after) is not { } request)
+            return null;
+        WriteChanges(request, page);
+        return new Height(request.UpTo);
     }
 
     uint IStoredMachine.TakeWritesChecksum() => Interlocked.Exchange(ref _writesChecksum, 0);
