@@ -334,7 +334,7 @@ internal sealed class StoredState : IStateBackend
             return Install(copy: null);
         }
 
-        var loaded = MemoryEntries.Of(entries);
+        var loaded = _entries.InMemory(entries);
         DeleteLive();
         return loaded;
     }
@@ -389,7 +389,7 @@ internal sealed class StoredState : IStateBackend
     {
         if (_setup.IsOnDisk)
             return null;
-        var copy = new MemoryEntries();
+        var copy = _entries.InMemory([]);
         using var entry = database.OpenPass(CancellationToken.None);
         for (entry.Seek([]); entry.IsValid; entry.Next())
             copy.Put(entry.Key, entry.Value);

@@ -22,7 +22,7 @@ public abstract partial class TypedStateMachine
 
     private const int MaxDetailLength = 1000;
 
-    private readonly EntryStore _store = new(KeyValueFormat.Instance);
+    private readonly EntryStore _store = new(KeyValueFormat.Instance, [0, (byte)OwnEntry.UnnamedResponse], [0, (byte)OwnEntry.Change]);
     private readonly StoredResponses _responses;
     private readonly ChangeEncoding _changes;
     private readonly TypedViews _views;

@@ -77,7 +77,7 @@ public sealed class EntryTableTests
     [Fact]
     public void Two_queues_of_different_lengths_waste_no_memory_and_leave_no_garbage()
     {
-        var (table, value, allocated) = (new EntryTable(), new byte[2_000], 0L);
+        var (table, value, allocated) = (new EntryTable([0, (byte)'g'], [0, (byte)'j']), new byte[2_000], 0L);
         for (var i = 0; i < 40_000; i++)
         {
             if (i == 20_000)

@@ -15,7 +15,8 @@ internal sealed class EntryTable
 {
     private const int None = -1;
 
-    private readonly RecordArena _records = new();
+    private readonly RecordArena _records;
+    private readonly byte[][] _queues;
 
     // Indexed by id. Unused ids form a free list: each holds a negative number that encodes the next unused id.
     private readonly ChunkedList<long> _addresses = new();
@@ -24,8 +25,11 @@ internal sealed class EntryTable
     private AddressIndex _byKey = new(isSplit: false);
     private int _unused = None;
 
-    public EntryTable()
+    /// <summary>Takes the key prefixes of queues, whose entries leave in the order of their arrival. Each gets its own slabs.</summary>
+    public EntryTable(params byte[][] queues)
     {
+        _queues = queues;
+        _records = new RecordArena(lanes: 1 + queues.Length);
         _live = new OrderedIds(this);
         _removals = new OrderedIds(this);
     }
@@ -102,13 +106,13 @@ internal sealed class EntryTable
         return hash.ToHashCode();
     }
 
-    // A typed state has two queues that drop their entries at different ages: stored responses and the change feed.
-    private static int LaneOf(ReadOnlySpan<byte> key) => key switch
+    private int LaneOf(ReadOnlySpan<byte> key)
     {
-        [0, (byte)'g', ..] => 1,
-        [0, (byte)'j', ..] => 2,
-        _ => 0,
-    };
+        var lane = 0;
+        while (lane < _queues.Length && !key.StartsWith(_queues[lane]))
+            lane++;
+        return lane;
+    }
 
     private OrderedIds OrderOf(bool isRemoval) => isRemoval ? _removals : _live;
 

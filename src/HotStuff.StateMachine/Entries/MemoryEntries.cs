@@ -1,29 +1,20 @@
 namespace HotStuff.StateMachine;
 
 /// <summary>The entries of a state in memory.</summary>
-internal sealed class MemoryEntries : IEntries
+internal sealed class MemoryEntries(EntryTable table) : IEntries
 {
-    private readonly EntryTable _table = new();
     private readonly List<FrozenEntries> _frozen = [];
 
-    public long Count => _table.Count;
+    public long Count => table.Count;
 
     public long? KnownCount => Count;
 
     /// <summary>Memory allocated for keys and values.</summary>
-    public long Bytes => _table.Bytes;
-
-    public static MemoryEntries Of(IEnumerable<SnapshotEntry> entries)
-    {
-        var loaded = new MemoryEntries();
-        foreach (var entry in entries)
-            loaded.Put(entry.Key.Span, entry.Value.Span);
-        return loaded;
-    }
+    public long Bytes => table.Bytes;
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
-        var isFound = _table.TryFind(key, out var entry);
+        var isFound = table.TryFind(key, out var entry);
         value = isFound ? entry.Value : [];
         return isFound;
     }
@@ -31,16 +22,16 @@ internal sealed class MemoryEntries : IEntries
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         SaveForSnapshots(key);
-        _table.Put(key, value);
+        table.Put(key, value);
     }
 
     public void Delete(ReadOnlySpan<byte> key)
     {
         SaveForSnapshots(key);
-        _table.Remove(key);
+        table.Remove(key);
     }
 
-    public IEntryCursor OpenCursor() => _table.OpenLiveCursor();
+    public IEntryCursor OpenCursor() => table.OpenLiveCursor();
 
     public FrozenEntries Freeze()
     {

@@ -10,12 +10,10 @@ namespace HotStuff.StateMachine;
 /// appended. The owner compacts sparse slabs, so memory is reclaimed when values change size. Each lane appends to a slab of its own,
 /// so records that are freed in the order of their allocation need no compaction.
 /// </remarks>
-internal sealed class RecordArena
+internal sealed class RecordArena(int lanes)
 {
     /// <summary>Enough for 256 GiB of records, even at the record size that needs the most slabs.</summary>
     public const int AddressBits = 42;
-
-    public const int Lanes = 3;
 
     private const int OffsetBits = 20;
     private const int MinSlabBytes = 256;
@@ -27,7 +25,7 @@ internal sealed class RecordArena
     // Only a full collection frees a pinned slab. Without reuse, the garbage of a queue would grow as large as the state.
     private const int MaxSpareSlabs = 4;
 
-    private readonly int[] _open = [.. Enumerable.Repeat(-1, Lanes)];
+    private readonly int[] _open = [.. Enumerable.Repeat(-1, lanes)];
     private Stack<byte[]>? _spare;
     private Slab[] _slabs = new Slab[1];
     private Stack<int>? _unused;

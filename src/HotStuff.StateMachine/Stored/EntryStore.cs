@@ -32,7 +32,9 @@ internal interface IStoredMachine
 /// <summary>
 /// A state machine's entries, with their snapshots and digest. The entries are in memory until a replica moves them to disk.
 /// </summary>
-internal sealed class EntryStore(ISnapshotFormat format)
+/// <param name="format">The format of full snapshots.</param>
+/// <param name="queues">The key prefixes of entries that are deleted in the order in which they were added.</param>
+internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
 {
     private Digest? _digest;
 
@@ -43,12 +45,21 @@ internal sealed class EntryStore(ISnapshotFormat format)
     {
         get;
         set => (field, _digest) = (value, null);
-    } = new MemoryEntries();
+    } = new MemoryEntries(new EntryTable(queues));
 
-    /// <summary>Builds the entries from a snapshot being restored. If the enumeration throws, the current entries stay intact.</summary>
-    public Func<IEnumerable<SnapshotEntry>, IEntries> Load { get; set; } = MemoryEntries.Of;
+    /// <summary>Replaces <see cref="InMemory"/> in a restore. If the enumeration throws, the current entries must stay intact.</summary>
+    public Func<IEnumerable<SnapshotEntry>, IEntries>? Load { get; set; }
 
     public static bool IsKey(ReadOnlySpan<byte> bytes) => bytes.Length is > 0 and <= IStateStore.MaxKeyBytes;
+
+    /// <summary>Builds entries in memory that can replace those of this store.</summary>
+    public MemoryEntries InMemory(IEnumerable<SnapshotEntry> entries)
+    {
+        var loaded = new MemoryEntries(new EntryTable(queues));
+        foreach (var entry in entries)
+            loaded.Put(entry.Key.Span, entry.Value.Span);
+        return loaded;
+    }
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -83,7 +94,7 @@ internal sealed class EntryStore(ISnapshotFormat format)
     public void Restore(Stream snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        Entries = Load(Checked(format.ReadEntries(snapshot, isWhole: true)));
+        Entries = (Load ?? InMemory)(Checked(format.ReadEntries(snapshot, isWhole: true)));
     }
 
     public Digest Digest() => _digest ??= SnapshotDigest.Of(Snapshot);
