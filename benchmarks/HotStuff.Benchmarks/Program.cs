@@ -5,6 +5,8 @@ if (args is ["fill", _, _, _] or ["change", _, _, _, _, _])
     return await Filling.RunAsync(args[1..]);
 if (args is ["state", "memory" or "disk", _, _])
     return LargeState.Run(args[1..]);
+if (args is ["checkpoints", "whole" or "pages", "load" or "bids", _])
+    return CheckpointCost.Run(args[1..]);
 if (args is ["typed"])
     return TypedCost.Run();
 if (args is ["audit", var commands])

@@ -4,9 +4,8 @@ namespace HotStuff.StateStore;
 
 /// <summary>The entries of a database, overlaid with the changes not yet written to it. Used on the executor's thread.</summary>
 /// <param name="database">The entries as of the last write batch.</param>
-/// <param name="copy">An in-memory copy of all entries, which then serves reads; null for a state on disk.</param>
 /// <param name="failed">Receives the exception of a failed read.</param>
-internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? copy, Action<Exception> failed) : IEntries
+internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> failed) : IStoredEntries
 {
     // Overlays handed to the writer, oldest first.
     private readonly List<Overlay> _frozen = [];
@@ -19,14 +18,10 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public IEntryDatabase Database => database;
 
-    public long Count => copy?.Count ?? OpenCursor().CountAll();
+    public long Count => OpenCursor().CountAll();
 
-    public long? KnownCount => copy?.Count;
-
-    /// <summary>Memory used by the changes since the last <see cref="Freeze"/>.</summary>
     public long ChangedBytes => _open.Changes.Bytes;
 
-    /// <summary>Keys that were read from the database since the last <see cref="Freeze"/>.</summary>
     public long Reads { get; private set; }
 
     /// <summary>An upper bound of the entries' size.</summary>
@@ -34,8 +29,6 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
-        if (copy is not null)
-            return copy.TryGet(key, out value);
         for (var i = _frozen.Count; i >= 0; i--)
         {
             var overlay = i == _frozen.Count ? _open : _frozen[i];
@@ -59,22 +52,12 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
         }
     }
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        copy?.Put(key, value);
-        _open.Changes.Put(key, value);
-    }
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _open.Changes.Put(key, value);
 
-    public void Delete(ReadOnlySpan<byte> key)
-    {
-        copy?.Delete(key);
-        _open.Changes.PutRemoval(key);
-    }
+    public void Delete(ReadOnlySpan<byte> key) => _open.Changes.PutRemoval(key);
 
     public IEntryCursor OpenCursor()
     {
-        if (copy is not null)
-            return copy.OpenCursor();
         IEntryCursor cursor = new SkippingCursor(new WatchedCursor(database.OpenCursor(), this), _deleted, overlay: null);
         foreach (var overlay in _frozen)
             cursor = overlay.OpenCursorOver(cursor);
@@ -83,8 +66,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public void ThrowIfFailed() => _failure?.Throw();
 
-    /// <summary>Starts a new overlay, and returns the previous one for the writer.</summary>
-    public Overlay Freeze()
+    public IFrozenChanges Freeze()
     {
         _frozen.Add(_open);
         _open = new Overlay();
@@ -92,7 +74,6 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
         return _frozen[^1];
     }
 
-    /// <summary>Frees the overlays that have been written to the database. No cursor may be open.</summary>
     public void DropWritten()
     {
         while (_frozen is [{ IsWritten: true } written, ..])
@@ -155,22 +136,22 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 }
 
 /// <summary>The changes of one write batch. Commands modify them only until the overlay is frozen.</summary>
-internal sealed class Overlay
+internal sealed class Overlay : IFrozenChanges
 {
     private readonly EmptyRanges _hidden = new();
     private volatile bool _isWritten;
 
     public EntryTable Changes { get; } = new();
 
+    public int Count => Changes.Count;
+
     public bool IsWritten => _isWritten;
 
     /// <summary>Applies the changes to a cursor over the earlier state. Only the executor's thread may call it.</summary>
     public IEntryCursor OpenCursorOver(IEntryCursor below) => Changes.OpenCursorOver(below, _hidden);
 
-    /// <summary>Writes the changes and the resulting progress record as one write batch.</summary>
-    public void WriteTo(IEntryDatabase database, ReadOnlySpan<byte> progress)
+    public void WriteTo(IEntryBatch batch)
     {
-        using var batch = database.Begin(progress);
         using var change = Changes.OpenCursor();
         for (change.Seek([]); change.IsValid; change.Next())
         {

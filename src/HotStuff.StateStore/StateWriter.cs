@@ -11,13 +11,13 @@ internal enum StatePoint
 }
 
 /// <summary>
-/// Writes overlays to the database on its own thread, while commands continue. The blocks serve as the database's log: startup re-executes
+/// Writes changes to the database on its own thread, while commands continue. The blocks serve as the database's log: startup re-executes
 /// the blocks after the last write batch. Called on the executor's thread.
 /// </summary>
 internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKeys, Action<Exception> failed) : IDisposable
 {
-    // Maximum overlays queued for the writer. This bounds the memory use and the number of blocks that startup re-executes.
-    private const int MaxOverlays = 3;
+    // Maximum batches queued for the writer. This bounds the memory use and the number of blocks that startup re-executes.
+    private const int MaxQueued = 3;
 
     // Write after at least 4,000 reads, at most once per second, to keep restarts short: with a cold cache, that many reads take up to a
     // second.
@@ -32,6 +32,8 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     // Commands run for this long between two pauses.
     private static readonly TimeSpan MinRun = TimeSpan.FromMilliseconds(10);
 
+    // Startup re-executes at most about this many commands. A state in memory does that faster, and its unwritten changes take little room.
+    private readonly long _batchCommands = setup.BatchCommands ?? (setup.IsOnDisk ? 250_000 : 1_000_000);
     private readonly TimeProvider _time = setup.Runtime.Time;
     private readonly IWorker _thread = setup.Runtime.CreateWorker("state writer", failed);
     private readonly ArrayBufferWriter<byte> _progress = new();
@@ -45,24 +47,24 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private volatile int _progressBytes;
 
     /// <summary>Writes the changes if they are large, or if re-executing their blocks would delay a restart.</summary>
-    public void AfterBlock(Block block, OverlayEntries entries)
+    public void AfterBlock(Block block, IStoredEntries entries)
     {
         entries.DropWritten();
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
         var hasRead = entries.Reads >= MaxReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
             && _time.GetElapsedTime(_written) >= ReadingTime;
-        if ((entries.ChangedBytes >= setup.BatchBytes || _work >= setup.BatchCommands || hasRead) && setup.State.CanResume)
+        if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
     }
 
     /// <summary>Hands the changes to the writer. The task completes when they are written and <paramref name="link"/> has run.</summary>
-    public Task Write(OverlayEntries entries, Action<IEntryDatabase>? link = null)
+    public Task Write(IStoredEntries entries, Action<IEntryDatabase>? link = null)
     {
-        _thread.WaitFor(MaxOverlays - 1);
+        _thread.WaitFor(MaxQueued - 1);
         entries.DropWritten();
         var progress = setup.State.BeginProgress();
-        var (overlay, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
+        var (changes, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
         var written = new TaskCompletionSource();
         (_work, _written) = (0, _time.GetTimestamp());
         _thread.Run(() =>
@@ -73,11 +75,8 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
                 if (_hasFailed || _isEnding)
                     return;
                 _hasFailed = true;
-                Write(overlay, progress, entries.Database);
-                if (isPaged)
-                    changedKeys.Add(height, overlay.Changes);
-                else
-                    changedKeys.Reset(height);
+                Prepare(progress, entries.Database);
+                Write(changes, entries.Database, height, isPaged);
                 link?.Invoke(entries.Database);
                 _hasFailed = false;
                 written.SetResult();
@@ -93,37 +92,37 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
 
     /// <summary>
     /// Applies backpressure to commands while the disk is behind. Many short pauses avoid one long stall when the queue is full. An
-    /// executor that observes the pauses never blocks in <see cref="Write(OverlayEntries, Action{IEntryDatabase})"/>.
+    /// executor that observes the pauses never blocks in <see cref="Write(IStoredEntries, Action{IEntryDatabase})"/>.
     /// </summary>
     public TimeSpan TakePause(IEntryDatabase database)
     {
         var queued = _thread.Count;
-        if (queued >= MaxOverlays)
+        if (queued >= MaxQueued)
             return MinRun;
         if (_time.GetElapsedTime(_paced) < _pause + MinRun)
             return TimeSpan.Zero;
         if (_backlog > 0 || queued > 0)
             _backlog = database.Backlog;
-        var behind = Math.Min(1, Math.Max(_backlog, (queued - 1.0) / MaxOverlays));
+        var behind = Math.Min(1, Math.Max(_backlog, (queued - 1.0) / MaxQueued));
         _paced = _time.GetTimestamp();
         // Timers have a resolution of a millisecond.
         return _pause = TimeSpan.FromMilliseconds((long)(MaxPause * behind * behind).TotalMilliseconds);
     }
 
-    /// <summary>Blocks until a task from <see cref="Write(OverlayEntries, Action{IEntryDatabase})"/> has ended. Thread-safe.</summary>
+    /// <summary>Blocks until a task from <see cref="Write(IStoredEntries, Action{IEntryDatabase})"/> has ended. Thread-safe.</summary>
     public void WaitFor(Task written) => _thread.WaitFor(written);
 
-    /// <summary>Blocks until all overlays are written.</summary>
+    /// <summary>Blocks until all changes are written.</summary>
     public void Drain() => _thread.WaitFor(0);
 
-    /// <summary>Drops the queued overlays. The next startup re-executes their blocks.</summary>
+    /// <summary>Drops the queued changes. The next startup re-executes their blocks.</summary>
     public void Dispose()
     {
         _isEnding = true;
         _thread.Dispose();
     }
 
-    private void Write(Overlay overlay, IStateSnapshot progress, IEntryDatabase database)
+    private void Prepare(IStateSnapshot progress, IEntryDatabase database)
     {
         _progress.ResetWrittenCount();
         while (progress.WriteNext(_progress, int.MaxValue))
@@ -134,8 +133,16 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         // Commits are not fsynced. After a power loss the stored blocks could end below the state's height, which would make the state
         // useless.
         setup.Store.Flush();
+    }
+
+    private void Write(IFrozenChanges changes, IEntryDatabase database, Height height, bool isPaged)
+    {
         setup.Passes(StatePoint.BeforeBatch);
-        overlay.WriteTo(database, _progress.WrittenSpan);
+        var listsKeys = isPaged && ChangedKeys.AreWorthListing(changes.Count, database);
+        if (!listsKeys)
+            changedKeys.Reset(height);
+        using (var batch = database.Begin(_progress.WrittenSpan))
+            changes.WriteTo(listsKeys ? changedKeys.Record(height, batch) : batch);
         setup.Passes(StatePoint.AfterBatch);
     }
 }

@@ -12,8 +12,6 @@ namespace HotStuff.StateStore;
 /// </remarks>
 internal sealed class StoredState : IStateBackend
 {
-    public const long DefaultBatchCommands = 250_000;
-
     private const string Live = "live";
     private const string Next = "next";
 
@@ -44,7 +42,7 @@ internal sealed class StoredState : IStateBackend
     // Finding out a snapshot's format takes a read of its first chunk.
     private readonly ConditionalWeakTable<SnapshotManifest, ICheckpointFormat> _formats = [];
     private readonly CancellationTokenSource _ending = new();
-    private OverlayEntries? _overlay;
+    private IStoredEntries? _live;
     private volatile ExceptionDispatchInfo? _failure;
     private bool _isSuspect;
     private volatile bool _isDistrusted;
@@ -82,8 +80,8 @@ internal sealed class StoredState : IStateBackend
         /// <summary>Bytes of changes that trigger a write batch.</summary>
         public long BatchBytes { get; init; } = 32 * 1024 * 1024;
 
-        /// <summary>The number of commands that triggers a write batch. Startup re-executes at most about this many.</summary>
-        public long BatchCommands { get; init; } = DefaultBatchCommands;
+        /// <summary>Overrides the number of commands that triggers a write batch.</summary>
+        public long? BatchCommands { get; init; }
 
         /// <summary>Lets a test crash the process at a write.</summary>
         public Action<StatePoint> Passes { get; init; } = _ => { };
@@ -115,7 +113,7 @@ internal sealed class StoredState : IStateBackend
                 AddDatabase();
             this.RestoreNewest(_setup.Store.Snapshots, committed);
         }
-        else if (_overlay is null)
+        else if (_live is null)
         {
             DeleteLive();
         }
@@ -142,29 +140,29 @@ internal sealed class StoredState : IStateBackend
         _readAhead?.Follow(block.Height);
         if (IsPaged)
             AddDatabase();
-        if (_overlay is not null)
-            _writer.AfterBlock(block, _overlay);
+        if (_live is not null)
+            _writer.AfterBlock(block, _live);
     }
 
     public void ReadAhead(Block block) => _readAhead?.Add(block);
 
-    public TimeSpan TakePause() => _overlay is null ? TimeSpan.Zero : _writer.TakePause(_overlay.Database);
+    public TimeSpan TakePause() => _live is null ? TimeSpan.Zero : _writer.TakePause(_live.Database);
 
-    public Digest? Digest() => !_setup.IsOnDisk || _overlay?.Bytes <= MaxDigestBytes ? _setup.State.Digest() : null;
+    public Digest? Digest() => !_setup.IsOnDisk || _live is OverlayEntries { Bytes: <= MaxDigestBytes } ? _setup.State.Digest() : null;
 
     public ICheckpointFormat FormatOf(SnapshotManifest snapshot) =>
         _formats.GetValue(snapshot, stored => Checkpoints.Has(stored) || Checkpoints.IsPaged(stored) ? _paged : FullFormat.Instance);
 
     public SnapshotSource BeginSnapshot(CancellationToken cancellation)
     {
-        if (_overlay is null && !IsPaged)
+        if (_live is null && !IsPaged)
             return new SnapshotSource(_setup.State.BeginSnapshot(), Thread: null);
         AddDatabase();
         var (last, isPaged) = (_setup.State.Last!, IsPaged);
         var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
         var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
         Checkpoints.Reserve(name);
-        var linked = _writer.Write(_overlay!, database =>
+        var linked = _writer.Write(_live!, database =>
         {
             Checkpoints.Free(name);
             database.Link(name);
@@ -209,9 +207,9 @@ internal sealed class StoredState : IStateBackend
         if (_entries.Entries is MemoryEntries memory && IsWorthSaving(memory))
             AddDatabase();
         // A database that is behind would make the write wait for a compaction.
-        if (_overlay is null || _overlay.Database.Backlog > 0)
+        if (_live is null || _live.Database.Backlog > 0)
             return;
-        _writer.WaitFor(_writer.Write(_overlay));
+        _writer.WaitFor(_writer.Write(_live));
         ThrowIfFailed();
     }
 
@@ -227,7 +225,7 @@ internal sealed class StoredState : IStateBackend
         _checkpointThread.Dispose();
         _readAhead?.Dispose();
         Checkpoints.Dispose();
-        _overlay?.Database.Dispose();
+        _live?.Database.Dispose();
         _ending.Dispose();
     }
 
@@ -257,8 +255,8 @@ internal sealed class StoredState : IStateBackend
 
         _setup.Runtime.Reached(RarePath.SnapshotRestored);
         _changedKeys.Reset(manifest.Height);
-        if (_overlay is not null)
-            _ = _writer.Write(_overlay);
+        if (_live is not null)
+            _ = _writer.Write(_live);
         return true;
     }
 
@@ -297,7 +295,7 @@ internal sealed class StoredState : IStateBackend
         }
         finally
         {
-            if (_overlay is null)
+            if (_live is null)
                 database?.Dispose();
         }
     }
@@ -363,25 +361,25 @@ internal sealed class StoredState : IStateBackend
         loader.Commit();
     }
 
-    private OverlayEntries Install(MemoryEntries? copy)
+    private IStoredEntries Install(MemoryEntries? copy)
     {
         DeleteLive();
         _setup.Disk.Rename(Next, Live);
         return Use(_setup.Disk.Open(Live), copy);
     }
 
-    private OverlayEntries Use(IEntryDatabase database, MemoryEntries? copy)
+    private IStoredEntries Use(IEntryDatabase database, MemoryEntries? copy)
     {
         _readAhead?.Use(database);
-        return _overlay = new OverlayEntries(database, copy, Fail);
+        return _live = copy is null ? new OverlayEntries(database, Fail) : new MirroredEntries(database, copy);
     }
 
     private void DeleteLive()
     {
         _writer.Drain();
         _readAhead?.Use(null);
-        _overlay?.Database.Dispose();
-        _overlay = null;
+        _live?.Database.Dispose();
+        _live = null;
         _setup.Disk.Delete(Live);
     }
 

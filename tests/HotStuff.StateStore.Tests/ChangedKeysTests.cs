@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
@@ -8,15 +7,22 @@ public sealed class ChangedKeysTests
     [Fact]
     public void Many_short_batches_are_forgotten_although_their_keys_take_few_bytes()
     {
-        var (changed, batch) = (new ChangedKeys(), new EntryTable());
-        batch.PutRemoval("k"u8);
+        var changed = new ChangedKeys();
+        using var database = new MemoryDisk().Open("live");
         var last = new Height(ChangedKeys.MaxBatches);
         for (var height = Height.Genesis.Next; height <= last; height = height.Next)
-            changed.Add(height, batch);
+            Delete(height);
         Assert.NotNull(changed.Between(Height.Genesis, last, long.MaxValue));
 
-        changed.Add(last.Next, batch);
+        Delete(last.Next);
 
         Assert.Null(changed.Between(Height.Genesis, last.Next, long.MaxValue));
+
+        void Delete(Height height)
+        {
+            using var batch = changed.Record(height, database.Begin([]));
+            batch.Delete("k"u8);
+            batch.Commit();
+        }
     }
 }

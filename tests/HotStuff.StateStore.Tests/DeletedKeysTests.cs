@@ -23,7 +23,7 @@ public sealed class DeletedKeysTests : IDisposable
     public DeletedKeysTests()
     {
         _database = new WatchedDisk(new RocksDisk(_directory.Path, cacheBytes: 8 << 20)) { Reads = _ => _moves++ }.Open("live");
-        _entries = new OverlayEntries(_database, copy: null, _ => { });
+        _entries = new OverlayEntries(_database, _ => { });
         var store = ((IStoredMachine)_machine).Store;
         store.Entries = _entries;
         _state = new CommandStore(store);
@@ -147,7 +147,7 @@ public sealed class DeletedKeysTests : IDisposable
         var overlay = new Overlay();
         for (var number = 0; number < 6; number++)
             overlay.Changes.Put(Key(number), []);
-        overlay.WriteTo(database, "progress"u8);
+        Write(overlay, database);
         using var cursor = database.OpenCursor();
 
         Assert.Equal([3, 2], Down(Key(4), Key(2)));
@@ -170,6 +170,12 @@ public sealed class DeletedKeysTests : IDisposable
         return key;
     }
 
+    private static void Write(IFrozenChanges changes, IEntryDatabase database)
+    {
+        using var batch = database.Begin("progress"u8);
+        changes.WriteTo(batch);
+    }
+
     private static int NumberOf(byte[] key) => (2 * BinaryPrimitives.ReadInt32BigEndian(key)) + key.Length - sizeof(int);
 
     private void AssertScansMatch(int seed, int commands)
@@ -177,7 +183,7 @@ public sealed class DeletedKeysTests : IDisposable
         const int Keys = 2_000;
         var random = new Random(seed);
         var expected = new SortedSet<int>();
-        var unwritten = new Queue<Overlay>();
+        var unwritten = new Queue<IFrozenChanges>();
         for (var command = 0; command < commands; command++)
         {
             Run(() =>
@@ -191,7 +197,7 @@ public sealed class DeletedKeysTests : IDisposable
             if (random.Next(15) == 0)
                 unwritten.Enqueue(_entries.Freeze());
             if (random.Next(12) == 0 && unwritten.TryDequeue(out var overlay))
-                overlay.WriteTo(_database, "progress"u8);
+                Write(overlay, _database);
             if (random.Next(3) == 0)
                 _entries.DropWritten();
             if (random.Next(2) == 0)
@@ -241,7 +247,7 @@ public sealed class DeletedKeysTests : IDisposable
 
     private void WriteBatch()
     {
-        _entries.Freeze().WriteTo(_database, "progress"u8);
+        Write(_entries.Freeze(), _database);
         _entries.DropWritten();
     }
 

@@ -66,6 +66,8 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
     private sealed class Batch(WatchedDisk disk, IEntryBatch batch) : IEntryBatch
     {
+        public void Clear() => batch.Clear();
+
         public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => batch.Put(key, value);
 
         public void Delete(ReadOnlySpan<byte> key) => batch.Delete(key);

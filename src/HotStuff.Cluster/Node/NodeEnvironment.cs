@@ -38,7 +38,10 @@ internal class NodeEnvironment(HostRuntime runtime)
 
     public virtual IStateDisk OpenStateDisk(NodeSettings settings) => settings.Durability == Durability.Memory
         ? new MemoryDisk()
-        : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes);
+        : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes)
+        {
+            ServesCommands = settings.State.IsOnDisk,
+        };
 
     /// <summary>Starts the consensus system, which listens for peers on return.</summary>
     public virtual ActorSystem StartSystem(Config config, ActorSystemSetup setup) => ActorSystem.Create(

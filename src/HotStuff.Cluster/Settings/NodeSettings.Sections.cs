@@ -157,7 +157,7 @@ public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 
     internal Action<StateStore.StatePoint>? Passes { get; init; }
 
     /// <summary>The number of commands that triggers a write batch. Short simulations lower it.</summary>
-    internal long BatchCommands { get; init; } = StateStore.StoredState.DefaultBatchCommands;
+    internal long? BatchCommands { get; init; }
 }
 
 /// <summary>The file that the log goes to.</summary>

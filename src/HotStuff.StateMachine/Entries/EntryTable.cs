@@ -56,7 +56,8 @@ internal sealed class EntryTable
 
     public bool HasRemoval(ReadOnlySpan<byte> key) => !_removals.IsEmpty && TryFind(key, out var record) && record.IsRemoval;
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value, isRemoval: false);
+    /// <summary>Returns the entry's id, which stays the same until the key is removed.</summary>
+    public int Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value, isRemoval: false);
 
     /// <summary>Writes a tombstone, which hides any value of the key in the underlying tables.</summary>
     public void PutRemoval(ReadOnlySpan<byte> key) => Put(key, [], isRemoval: true);
@@ -89,6 +90,9 @@ internal sealed class EntryTable
 
     /// <summary>Opens a cursor over the entries alone.</summary>
     public IEntryCursor OpenLiveCursor() => _live.OpenCursor();
+
+    /// <inheritdoc cref="OrderedIds.From"/>
+    public ReadOnlySpan<int> IdsFrom(ReadOnlySpan<byte> key, out byte[]? next) => _live.From(key, out next);
 
     /// <summary>Opens a cursor over other entries as this table changes them.</summary>
     /// <param name="below">The other entries.</param>
@@ -131,12 +135,12 @@ internal sealed class EntryTable
         return None;
     }
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
+    private int Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
     {
         var hash = HashOf(key);
         var old = Find(key, hash, out var record);
         if (old != None && record.TryOverwrite(value, isRemoval))
-            return;
+            return record.Id;
         var id = old != None ? record.Id : NewId();
         var address = _addresses[id] = _records.Allocate(EntryRecord.LengthOf(key, value), LaneOf(key));
         new EntryRecord(_records[address]).Write(id, key, value, isRemoval);
@@ -150,13 +154,14 @@ internal sealed class EntryTable
 
             _byKey.Move(hash, old, address);
             Free(old, record.Length);
-            return;
+            return id;
         }
 
         _byKey.Add(hash, address);
         OrderOf(isRemoval).Add(id, key);
         if (++Count > AddressIndex.MaxUnsplit && !_byKey.IsSplit)
             SplitIndex();
+        return id;
     }
 
     private int NewId()

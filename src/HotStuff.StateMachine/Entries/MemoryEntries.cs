@@ -5,6 +5,9 @@ internal sealed class MemoryEntries(EntryTable table) : IEntries
 {
     private readonly List<FrozenEntries> _frozen = [];
 
+    /// <summary>Only for reading.</summary>
+    public EntryTable Table => table;
+
     public long Count => table.Count;
 
     public long? KnownCount => Count;
@@ -19,10 +22,13 @@ internal sealed class MemoryEntries(EntryTable table) : IEntries
         return isFound;
     }
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    void IEntries.Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value);
+
+    /// <summary>Returns the entry's id in the <see cref="Table"/>.</summary>
+    public int Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         SaveForSnapshots(key);
-        table.Put(key, value);
+        return table.Put(key, value);
     }
 
     public void Delete(ReadOnlySpan<byte> key)

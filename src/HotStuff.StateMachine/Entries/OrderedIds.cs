@@ -19,6 +19,20 @@ internal sealed class OrderedIds(EntryTable table)
 
     public IEntryCursor OpenCursor() => new Cursor(this);
 
+    /// <summary>Some ids in key order, valid until the next change.</summary>
+    /// <param name="key">The lowest key to include.</param>
+    /// <param name="next">The key before which the ids end; null if they include the last one.</param>
+    public ReadOnlySpan<int> From(ReadOnlySpan<byte> key, out byte[]? next)
+    {
+        var place = LeafOf(key);
+        next = place + 1 < _leaves.Count ? _leaves[place + 1].Lowest : null;
+        if (IsEmpty)
+            return [];
+        var leaf = _leaves[place];
+        var index = key.SequenceEqual(leaf.Lowest) ? 0 : Find(leaf, key);
+        return leaf.Ids[(index >= 0 ? index : ~index)..];
+    }
+
     /// <summary>The key must be absent.</summary>
     public void Add(int id, ReadOnlySpan<byte> key)
     {

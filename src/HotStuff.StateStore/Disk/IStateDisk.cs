@@ -51,6 +51,9 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
 /// <summary>A write batch: changes in ascending key order, written atomically.</summary>
 internal interface IEntryBatch : IDisposable
 {
+    /// <summary>Deletes all earlier entries. It must be the first change.</summary>
+    void Clear();
+
     void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     void Delete(ReadOnlySpan<byte> key);

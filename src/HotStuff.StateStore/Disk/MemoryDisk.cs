@@ -76,6 +76,8 @@ internal sealed class MemoryDisk : IStateDisk
 
     private sealed class Batch(ImmutableSortedSet<Entry>.Builder entries, Action<ImmutableSortedSet<Entry>> commit) : IEntryBatch
     {
+        public void Clear() => entries.Clear();
+
         public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {
             Delete(key);

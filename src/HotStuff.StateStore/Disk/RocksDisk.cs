@@ -18,6 +18,9 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     private readonly Lazy<Cache> _cache = new(() => Cache.CreateLru((ulong)cacheBytes));
 
+    /// <summary>Whether commands read the databases. If not, rarer compactions save more than the slower reads cost.</summary>
+    public bool ServesCommands { get; init; } = true;
+
     public IReadOnlyList<string> Names => Try<string[]>(() =>
         Directory.Exists(directory) ? [.. Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))] : []);
 
@@ -151,9 +154,9 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         .SetParanoidChecks(true)
         .SetMaxOpenFiles(maxFiles)
         .SetMaxBackgroundCompactions(1)
-        .SetLevel0FileNumCompactionTrigger(RocksEntries.FilesToMerge)
-        // Each compaction of level 0 rewrites the level below it, so keep that level small.
-        .SetMaxBytesForLevelBase(64 * MiB)
+        .SetLevel0FileNumCompactionTrigger(ServesCommands ? 4 : 8)
+        // Each compaction of level 0 rewrites the level below it, so keep that level small. This size also limits level 0.
+        .SetMaxBytesForLevelBase(ServesCommands ? 64 * MiB : 512 * MiB)
         // One large fsync at the end of a file would delay the fsyncs of votes.
         .SetBytesPerSync(1 * MiB)
         .SetMaxManifestFileSize(1 * MiB)

@@ -14,9 +14,6 @@ namespace HotStuff.StateStore;
 /// </remarks>
 internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb database) : IEntryDatabase
 {
-    /// <summary>The number of level-0 files that triggers a compaction.</summary>
-    public const int FilesToMerge = 4;
-
     // A read looks at the filter of each file in level 0, and a seek reads a block of each.
     private const int UsualFiles = 12;
     private const int MaxFiles = 36;
@@ -65,9 +62,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         return null;
     }
 
-    public IEntryCursor OpenCursor() => new Cursor(this, fillsCache: true, CancellationToken.None);
+    public IEntryCursor OpenCursor() => new Cursor(this, isPass: false, CancellationToken.None);
 
-    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, fillsCache: false, cancellation);
+    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, isPass: true, cancellation);
 
     public IEntryBatch Begin(ReadOnlySpan<byte> progress)
     {
@@ -147,7 +144,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             throw _disk.Failure(new RocksDbException(error), isRead);
     }
 
-    private sealed class Cursor(RocksEntries owner, bool fillsCache, CancellationToken cancellation) : IEntryCursor
+    private sealed class Cursor(RocksEntries owner, bool isPass, CancellationToken cancellation) : IEntryCursor
     {
         private IntPtr _iterator;
 
@@ -170,6 +167,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public long Skipped { get; private set; }
 
+        // Counting slows RocksDB down, and a single pass has no use for the count.
+        private long Tombstones => isPass ? 0 : TombstoneCounter.OfThread;
+
         public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Seek(key, limit, isDescending: false);
 
         public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
@@ -184,12 +184,12 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         {
             if (!IsValid)
                 return;
-            var before = TombstoneCounter.OfThread;
+            var before = Tombstones;
             if (_isDescending)
                 Native.Instance.rocksdb_iter_prev(_iterator);
             else
                 Native.Instance.rocksdb_iter_next(_iterator);
-            Skipped = TombstoneCounter.OfThread - before;
+            Skipped = Tombstones - before;
             Load();
         }
 
@@ -205,7 +205,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             if (_iterator == IntPtr.Zero || limit != _limit || isDescending != _isDescending)
                 OpenIterator(limit, isDescending);
             var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
-            var before = TombstoneCounter.OfThread;
+            var before = Tombstones;
             fixed (byte* first = prefixed)
             {
                 if (isDescending)
@@ -214,7 +214,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
                     Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
             }
 
-            Skipped = TombstoneCounter.OfThread - before;
+            Skipped = Tombstones - before;
             Load();
         }
 
@@ -224,7 +224,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             CloseIterator();
             var database = owner.Handle;
             _options = Native.Instance.rocksdb_readoptions_create();
-            Native.Instance.rocksdb_readoptions_set_fill_cache(_options, fillsCache ? (byte)1 : (byte)0);
+            Native.Instance.rocksdb_readoptions_set_fill_cache(_options, isPass ? (byte)0 : (byte)1);
             if (limit is not null)
             {
                 _bound = (byte*)NativeMemory.Alloc(KeyBytes);
@@ -291,6 +291,14 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             owner.Check(error);
             for (var start = 0; !progress.IsEmpty && start <= progress.Length; start += ProgressPieceBytes)
                 PutRaw(ProgressKeyOf(start / ProgressPieceBytes), progress[start..Math.Min(start + ProgressPieceBytes, progress.Length)]);
+        }
+
+        // A range tombstone does not cover the entries of its own file.
+        public void Clear()
+        {
+            var range = stackalloc byte[] { EntryPrefix, EntryPrefix + 1 };
+            Native.Instance.rocksdb_sstfilewriter_delete_range(_file.Handle, range, 1, range + 1, 1, out var error);
+            owner.Check(error);
         }
 
         public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => PutRaw(Prefixed(key, _key), value);

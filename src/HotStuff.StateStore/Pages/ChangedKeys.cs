@@ -11,11 +11,16 @@ internal sealed class ChangedKeys
     public const int MaxBatches = 16_384;
 
     private const long MaxBytes = 64 * 1024 * 1024;
+    private const int FewKeys = 10_000;
 
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
     private Height _since;
     private long _bytes;
+
+    /// <summary>False for a large write batch with more keys than there are pages, after which a checkpoint reads all entries.</summary>
+    public static bool AreWorthListing(int keys, IEntryDatabase database) =>
+        keys <= FewKeys || keys <= database.Bytes / (Page.MaxBytes / 2);
 
     /// <summary>Forgets the changes up to a height.</summary>
     public void Forget(Height upTo)
@@ -39,22 +44,8 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Records the keys of the write batch that ends at a height.</summary>
-    public void Add(Height height, EntryTable changes)
-    {
-        var keys = new ArrayBufferWriter<byte>();
-        using var change = changes.OpenCursor();
-        for (change.Seek([]); change.IsValid; change.Next())
-            KeyValueFields.Write(keys, change.Key);
-        lock (_gate)
-        {
-            if (changes.Count > 0)
-                _runs.Add(new Run(height, changes.Count, keys.WrittenSpan.ToArray()));
-            _bytes += keys.WrittenCount;
-            if (_runs.Count > MaxBatches || _bytes > MaxBytes)
-                Reset(height);
-        }
-    }
+    /// <summary>Wraps the write batch that ends at a height, to record its keys when it is committed.</summary>
+    public IEntryBatch Record(Height height, IEntryBatch batch) => new RecordedBatch(this, height, batch);
 
     /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than the given limit.</summary>
     public IEnumerable<byte[]>? Between(Height earlier, Height later, long max)
@@ -87,5 +78,57 @@ internal sealed class ChangedKeys
         }
     }
 
+    private void Add(Run run)
+    {
+        lock (_gate)
+        {
+            if (run.Count > 0)
+                _runs.Add(run);
+            _bytes += run.Keys.Length;
+            if (_runs.Count > MaxBatches || _bytes > MaxBytes)
+                Reset(run.Height);
+        }
+    }
+
     private sealed record Run(Height Height, int Count, byte[] Keys);
+
+    private sealed class RecordedBatch(ChangedKeys owner, Height height, IEntryBatch batch) : IEntryBatch
+    {
+        private readonly ArrayBufferWriter<byte> _keys = new();
+        private int _count;
+
+        public void Clear()
+        {
+            owner.Reset(height);
+            batch.Clear();
+        }
+
+        public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            Note(key);
+            batch.Put(key, value);
+        }
+
+        public void Delete(ReadOnlySpan<byte> key)
+        {
+            Note(key);
+            batch.Delete(key);
+        }
+
+        public void Commit()
+        {
+            batch.Commit();
+            owner.Add(new Run(height, _count, _keys.WrittenSpan.ToArray()));
+        }
+
+        public void Dispose() => batch.Dispose();
+
+        private void Note(ReadOnlySpan<byte> key)
+        {
+            // Beyond the limit, the commit discards all keys.
+            if (_keys.WrittenCount <= MaxBytes)
+                KeyValueFields.Write(_keys, key);
+            _count++;
+        }
+    }
 }

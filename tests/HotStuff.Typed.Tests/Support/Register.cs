@@ -31,13 +31,14 @@ internal sealed class Register : IDisposable
     public void UseDisk()
     {
         _directory = new TemporaryDirectory();
-        _disk = new OverlayEntries(new RocksDisk(_directory.Path, cacheBytes: 8 << 20).Open("live"), copy: null, _ => { });
+        _disk = new OverlayEntries(new RocksDisk(_directory.Path, cacheBytes: 8 << 20).Open("live"), _ => { });
         ((IStoredMachine)Machine).Store.Entries = _disk;
     }
 
     public void WriteBatch()
     {
-        _disk?.Freeze().WriteTo(_disk.Database, "progress"u8);
+        using var batch = _disk?.Database.Begin("progress"u8);
+        _disk?.Freeze().WriteTo(batch!);
         _disk?.DropWritten();
     }
 
