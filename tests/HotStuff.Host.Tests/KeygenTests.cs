@@ -21,6 +21,21 @@ public sealed class KeygenTests
         }
     }
 
+    [Theory]
+    [InlineData(true, "genesis.json", "keygen")]
+    [InlineData(true, "genesis.json", "keygen", "--wide")]
+    [InlineData(false, "genesis.json", "keygen", "--checkpoints", "whole")]
+    [InlineData(true, "operator/genesis.json", "provision", "--hosts", "a")]
+    [InlineData(false, "operator/genesis.json", "provision", "--hosts", "a", "--checkpoints", "whole")]
+    public async Task A_new_chain_has_incremental_snapshots_by_default(bool isPaged, string genesis, params string[] command)
+    {
+        using var directory = new TemporaryDirectory();
+
+        (await InProcess.RunAsync([.. command, "--out", directory.File("out")])).Succeeded();
+
+        Assert.Equal(isPaged, Genesis.Load(directory.File($"out/{genesis}")).Limits.PagedCheckpoints);
+    }
+
     [Fact]
     public async Task Only_the_owner_may_read_a_key_file()
     {

@@ -103,7 +103,7 @@ public sealed class MirroredEntriesTests : IDisposable
         disk.Start(isOnDisk: true);
         disk.Commit(memory.Commit(KeyValueCommand.Put("lasting"u8, "value"u8)));
 
-        // Enough write batches for a compaction. The last round only deletes.
+        // The last round only deletes.
         for (var round = 1; round <= 7; round++)
         {
             if (round < 7)

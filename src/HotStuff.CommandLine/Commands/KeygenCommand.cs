@@ -233,6 +233,7 @@ internal sealed class KeygenCommand : HostCommand
         var defaults = arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed;
         return WithGiven(arguments, defaults) with
         {
+            PagedCheckpoints = ChangedLimits.ArePaged(arguments, _checkpoints) ?? agreed?.PagedCheckpoints ?? true,
             TypedFormat = arguments.GetValue(_typedFormat) ?? agreed?.TypedFormat ?? ProtocolLimits.LatestTypedFormat,
         };
     }
@@ -247,7 +248,6 @@ internal sealed class KeygenCommand : HostCommand
         MaxSessions = Given(arguments, _sessions, agreed?.MaxSessions),
         SnapshotBlocks = Given(arguments, _snapshotBlocks, agreed?.SnapshotBlocks),
         SnapshotBytes = Given(arguments, _snapshotBytes, agreed?.SnapshotBytes),
-        PagedCheckpoints = ChangedLimits.ArePaged(arguments, _checkpoints) ?? agreed?.PagedCheckpoints ?? false,
         Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? agreed?.Authorities,
     };
 

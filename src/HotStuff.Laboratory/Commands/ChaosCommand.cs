@@ -12,7 +12,8 @@ internal sealed class ChaosCommand : HostCommand
 
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
-    private readonly ClusterOptions _cluster = new(SnapshotBlocks, restarts: true);
+    // Pages add kinds of faults, so as a default they would change the schedule of every recorded seed.
+    private readonly ClusterOptions _cluster = new(SnapshotBlocks, restarts: true, isPaged: false);
     private readonly Option<int> _rounds = NewOption.Integer("--rounds", "The number of rounds", 50, 1, 1_000_000);
     private readonly Option<int> _seed = NewOption.Integer(
         "--seed", "The random seed that determines the faults in each round", 1, 0, int.MaxValue);

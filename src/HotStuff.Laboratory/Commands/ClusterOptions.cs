@@ -8,7 +8,8 @@ namespace HotStuff.Laboratory;
 /// <summary>The options of commands that create a new cluster.</summary>
 /// <param name="snapshotBlocks">Overrides the default snapshot interval.</param>
 /// <param name="restarts">Whether replicas are restarted, so that their state can move between memory and disk.</param>
-internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts = false)
+/// <param name="isPaged">Whether snapshots are incremental by default.</param>
+internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts = false, bool isPaged = true)
 {
     private static readonly ProtocolLimits DefaultLimits = new();
 
@@ -32,7 +33,8 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
         16,
         1_000_000_000);
 
-    public Option<string?> Checkpoints { get; } = ChangedLimits.CheckpointsOption();
+    public Option<string?> Checkpoints { get; } =
+        ChangedLimits.CheckpointsOption(isPaged ? "pages, or whole with --durability memory" : GenesisFile.Whole);
 
     public Option<string> State { get; } = NewOption.Choice(
         "--state",
@@ -90,7 +92,8 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
         {
             MaxBlockCommands = arguments.GetValue(Batch),
             SnapshotBlocks = arguments.GetValue(SnapshotBlocks),
-            PagedCheckpoints = ChangedLimits.ArePaged(arguments, Checkpoints) ?? false,
+            // Without a data directory, the database of the pages would be a second copy of the state in memory.
+            PagedCheckpoints = ChangedLimits.ArePaged(arguments, Checkpoints) ?? (isPaged && arguments.GetValue(Durability) != "memory"),
         },
         State = arguments.GetRequiredValue(State) is var state and not "memory" && arguments.GetValue(Durability) == "memory"
             ? throw ProblemException.Usage($"--state is '{state}'; it needs --durability fsync or os")

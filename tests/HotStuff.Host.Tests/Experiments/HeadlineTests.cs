@@ -16,7 +16,7 @@ public sealed class HeadlineTests
         Assert.Contains(rows, row => row.Cluster.Typed);
         Assert.All(rows, row =>
         {
-            Assert.Equal(new ProtocolLimits(), row.Cluster.Limits);
+            Assert.Equal(new ProtocolLimits { PagedCheckpoints = true }, row.Cluster.Limits);
             Assert.Equal("fsync", row.Cluster.Durability);
             Assert.True(row.Cluster.Tls);
             Assert.True(row.Cluster.Operators);

@@ -5,7 +5,8 @@ namespace HotStuff.Host.Tests.Running;
 /// <summary>Files that a cluster gave to its clients in two epochs, before it was shut down.</summary>
 public sealed class ReceiptFiles : IAsyncLifetime
 {
-    private readonly PlainClusterUnderTest _cluster = new();
+    // Only full snapshots give proofs with Merkle paths.
+    private readonly PlainClusterUnderTest _cluster = new() { Limits = ["--checkpoints", "whole"] };
     private int _damaged;
 
     public string Genesis => _cluster.File("genesis.json");

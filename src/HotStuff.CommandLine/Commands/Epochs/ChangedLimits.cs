@@ -62,9 +62,9 @@ internal sealed class ChangedLimits
         MaxResultBytes = 64 * 1024 * 1024,
     };
 
-    public static Option<string?> CheckpointsOption() => NewOption.OptionalChoice(
+    public static Option<string?> CheckpointsOption(string ofNewChains = GenesisFile.Pages) => NewOption.OptionalChoice(
         "--checkpoints",
-        "Full snapshots (the default for new chains), or incremental ones, whose cost is proportional to the changes",
+        $"Full snapshots, or incremental ones if the state machine stores entries; the default for new chains is {ofNewChains}",
         "KIND",
         GenesisFile.Whole,
         GenesisFile.Pages);
@@ -86,7 +86,7 @@ internal sealed class ChangedLimits
         WithGiven(arguments, arguments.GetValue(_wide) ? Wide(current) : current);
 
     /// <summary>The limits of a new chain.</summary>
-    public ProtocolLimits ReadNew(ParseResult arguments) => Read(arguments, new ProtocolLimits()) with
+    public ProtocolLimits ReadNew(ParseResult arguments) => Read(arguments, new ProtocolLimits { PagedCheckpoints = true }) with
     {
         SignedCommands = true,
         BatchDigests = true,
