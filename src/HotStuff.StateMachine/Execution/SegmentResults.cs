@@ -8,7 +8,18 @@ namespace HotStuff.StateMachine;
 /// <param name="Sequence">The command's sequence number.</param>
 /// <param name="Status">Its outcome.</param>
 /// <param name="Result">The state machine's result, or the reason for <see cref="CommandStatus.Denied"/>; otherwise empty.</param>
-public readonly record struct CommandResult(long Sequence, CommandStatus Status, ReadOnlyMemory<byte> Result);
+public readonly record struct CommandResult(long Sequence, CommandStatus Status, ReadOnlyMemory<byte> Result)
+{
+    /// <summary>The height of the command's block, as a client reports it. A query for this height sees the command.</summary>
+    /// <remarks>0 for <see cref="CommandStatus.ResultForgotten"/>, and on chains with unsigned commands.</remarks>
+    public Height Height { get; init; }
+
+    /// <summary>Ignores the height, so that a client's result equals one from the constructor.</summary>
+    public bool Equals(CommandResult other) => Sequence == other.Sequence && Status == other.Status && Result.Equals(other.Result);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Sequence.GetHashCode();
+}
 
 /// <summary>The results of one <see cref="CommandSegment"/> in one flat buffer, shared by the reply and the client table.</summary>
 /// <remarks>

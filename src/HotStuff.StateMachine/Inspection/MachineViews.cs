@@ -24,6 +24,7 @@ internal class MachineViews(IStateMachine machine)
     {
         IInspectedMachine inspected => inspected.Views,
         KeyValueStore store => new KeyValueViews(store),
+        EventStore store => new Events.EventViews(store),
         IStoredMachine stored => new EntryViews(machine, stored.Store),
         _ => new MachineViews(machine),
     };

@@ -1,0 +1,178 @@
+using System.Security.Cryptography;
+
+namespace HotStuff.StateMachine.Events;
+
+/// <summary>The events of a space, with their indexes.</summary>
+/// <remarks>Reads name their last position or height, so that replicas at different heights give the same response.</remarks>
+internal sealed class EventLog(Space space)
+{
+    // Bounds the index entries that one deletion or query visits, so that no request stalls a replica.
+    private const int MaxSteps = 2000;
+
+    public EventStatus Append(string id, WireReader request, in CommandContext context)
+    {
+        var digest = SHA256.HashData(request.Rest.Span).AsMemory(0, 16);
+        var (writer, recovered) = (request.Text(EventLimits.WriterBytes), request.Number());
+        var blob = Blob.Read(request, EventLimits.WriteBytes);
+        if (!request.IsComplete)
+            return EventStatus.Malformed;
+        var (head, uploads) = (HeadOf(id), new Uploads(space));
+        if (head.Digest.Span.SequenceEqual(digest.Span))
+            return EventStatus.Ok;
+        if (blob.Uploaded > 0 && !uploads.IsReady(blob))
+            return EventStatus.Missing;
+
+        // A failed write uses up its upload too. Otherwise short commands could make the replicas parse it again and again.
+        if (Parse(blob.Uploaded > 0 ? uploads.Take(blob) : blob.Tail) is not { } events)
+            return EventStatus.Malformed;
+        // Rejected events leave gaps in the numbers, so a free number does not prove that the writer knows all earlier events.
+        if (events[0].Sequence <= head.Highest || (recovered != head.Highest && writer != head.Writer))
+            return EventStatus.Conflict;
+        if (head.Highest == 0)
+            Register(id, context.Height.Number);
+        var totals = ReadTotals();
+        var offset = totals.Offset;
+        foreach (var (sequence, tags, payload) in events)
+        {
+            var record = new EventRecord(++offset, context.Time?.UtcTicks ?? 0, writer, tags, payload);
+            var pointer = new WireWriter().Number(context.Height.Number).Text(id).Number(sequence).Tags(tags);
+            space.Put(EntryKind.Event, id, sequence, record.Write().Span);
+            space.Put(EntryKind.Offset, "", offset, pointer.Span);
+            foreach (var tag in tags)
+                space.Put(EntryKind.Tag, tag, offset, []);
+        }
+
+        Save(totals with { Offset = offset });
+        Save(id, new Head(events[^1].Sequence, head.Deleted, writer, digest));
+        return EventStatus.Ok;
+    }
+
+    /// <summary>Adds an id to the index of ids, unless it is there.</summary>
+    public void Register(string id, long height)
+    {
+        if (space.Has(EntryKind.Head, id))
+            return;
+        var totals = ReadTotals();
+        space.Put(EntryKind.Id, "", totals.Ids + 1, new WireWriter().Number(height).Text(id).Span);
+        Save(totals with { Ids = totals.Ids + 1 });
+        Save(id, HeadOf(id));
+    }
+
+    /// <summary>Returns whether more events may be left.</summary>
+    public bool Delete(string id, long last)
+    {
+        var (head, steps) = (HeadOf(id), 0);
+        foreach (var (sequence, value) in space.Scan(EntryKind.Event, id, head.Deleted, last).TakeWhile(_ => steps < MaxSteps))
+        {
+            var record = EventRecord.Read(value);
+            space.Delete(EntryKind.Event, id, sequence);
+            space.Delete(EntryKind.Offset, "", record.Offset);
+            foreach (var tag in record.Tags)
+                space.Delete(EntryKind.Tag, tag, record.Offset);
+            steps += 2 + record.Tags.Length + (record.Payload.Length / 4096);
+            head = head with { Deleted = sequence };
+        }
+
+        if (steps == 0)
+            return false;
+        var totals = ReadTotals();
+        Save(totals with { Deletions = totals.Deletions + 1 });
+        Save(id, head);
+        return steps >= MaxSteps;
+    }
+
+    /// <summary>A read without a block only guarantees a state with the same response, so deletions must change the response.</summary>
+    public (long Position, long Deletions) End(EventIndex index, string name) => index switch
+    {
+        EventIndex.ById when HeadOf(name) is var head => (head.Highest, head.Deleted),
+        EventIndex.ByTag or EventIndex.All when ReadTotals() is var totals => (totals.Offset, totals.Deletions),
+        _ => (ReadTotals().Ids, 0),
+    };
+
+    public EventStatus Page(EventIndex index, string name, long first, long last, WireWriter response)
+    {
+        if (last > End(index, name).Position)
+            return EventStatus.Missing;
+        var (page, steps) = (new WireWriter(), 0);
+        foreach (var (position, value) in space.Scan((EntryKind)index, name, first, last))
+        {
+            var (_, id, sequence) = index == EventIndex.ById
+                ? (0, "", position)
+                : Pointer(index == EventIndex.ByTag ? space.Read(EntryKind.Offset, "", position) : value);
+            var record = index is EventIndex.ById or EventIndex.Ids ? value : space.Read(EntryKind.Event, id, sequence);
+            if (page.Text(id).Number(sequence).Bytes(record.Rest.Span).Length < EventLimits.PageBytes && ++steps < MaxSteps)
+                continue;
+            last = position;
+            break;
+        }
+
+        response.Number(last).Raw(page.Span);
+        return EventStatus.Ok;
+    }
+
+    public long Rewind(string tag, EventIndex index, long last, int count) =>
+        space.Scan(index == EventIndex.ByTag ? EntryKind.Tag : EntryKind.Offset, tag, 0, last, isDescending: true)
+            .Take(count).LastOrDefault().Number;
+
+    public void Growth(long knownOffset, long knownIds, long upTo, WireWriter response)
+    {
+        var (ends, steps) = (new OrderedDictionary<(EventIndex, string), long>(), 0);
+        foreach (var (index, known) in (ReadOnlySpan<(EventIndex, long)>)[(EventIndex.Ids, knownIds), (EventIndex.All, knownOffset)])
+        {
+            foreach (var (position, value) in space.Scan((EntryKind)index, "", known).Where(entry => entry.Number > known))
+            {
+                var (height, id, sequence) = Pointer(value);
+                if (height > upTo || ++steps > MaxSteps)
+                    break;
+                ends[(index, "")] = position;
+                if (index == EventIndex.All)
+                    ends[(EventIndex.ById, id)] = sequence;
+                foreach (var tag in value.Tags())
+                    (ends[(EventIndex.ByTag, tag)], steps) = (position, steps + 1);
+            }
+        }
+
+        response.Flag(steps > MaxSteps);
+        foreach (var ((index, name), end) in ends)
+            response.Number((long)index).Text(name).Number(end);
+    }
+
+    private static (long Height, string Id, long Sequence) Pointer(WireReader from) => (from.Number(), from.Text(), from.Number());
+
+    private static List<(long Sequence, string[] Tags, ReadOnlyMemory<byte> Payload)>? Parse(ReadOnlyMemory<byte> bytes)
+    {
+        var (from, entries) = (new WireReader(bytes), 0);
+        List<(long Sequence, string[] Tags, ReadOnlyMemory<byte> Payload)> events = [];
+        do
+        {
+            events.Add((from.Number(long.MaxValue - 1), from.Tags(), from.Bytes()));
+            entries += 1 + events[^1].Tags.Length;
+            if (entries > EventLimits.EntriesPerWrite || (events is [.., var previous, var next] && next.Sequence <= previous.Sequence))
+                return null;
+        }
+        while (from.HasMore);
+        return from.IsComplete ? events : null;
+    }
+
+    private Head HeadOf(string id)
+    {
+        var head = space.Read(EntryKind.Head, id);
+        return new Head(head.Number(), head.Number(), head.Text(), head.Bytes());
+    }
+
+    private Totals ReadTotals()
+    {
+        var totals = space.Read(EntryKind.Totals);
+        return new Totals(totals.Number(), totals.Number(), totals.Number());
+    }
+
+    private void Save(string id, Head head) => space.Put(
+        EntryKind.Head, id, 0, new WireWriter().Number(head.Highest).Number(head.Deleted).Text(head.Writer).Bytes(head.Digest.Span).Span);
+
+    private void Save(Totals totals) =>
+        space.Put(EntryKind.Totals, "", 0, new WireWriter().Number(totals.Offset).Number(totals.Ids).Number(totals.Deletions).Span);
+
+    private readonly record struct Head(long Highest, long Deleted, string Writer, ReadOnlyMemory<byte> Digest);
+
+    private readonly record struct Totals(long Offset, long Ids, long Deletions);
+}

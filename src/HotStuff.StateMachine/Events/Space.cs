@@ -1,0 +1,51 @@
+using System.Buffers.Binary;
+
+namespace HotStuff.StateMachine.Events;
+
+/// <summary>The kinds of entries in a <see cref="Space"/>, as key: value. The first four are those of <see cref="EventIndex"/>.</summary>
+internal enum EntryKind
+{
+    Event,    // id, sequence number: EventRecord
+    Tag,      // tag, offset: nothing
+    Offset,   // offset: height, id, sequence number, tags
+    Id,       // id number: height, id
+    Totals,   // last offset, last id number, count of deletions
+    Head,     // id: highest and highest deleted sequence number, last writer, digest of its last command
+    Snapshot, // id, sequence number: SnapshotInfo
+    Upload,   // upload: number of its Pending entry (0 once a snapshot owns it), bytes, parts
+    Part,     // upload, byte position: bytes
+    Pending,  // serial number: height, upload
+    Lease,    // name: LeaseState
+}
+
+/// <summary>The entries of one application. A key consists of the space, a kind, a name and a number.</summary>
+internal sealed class Space(CommandStore state, string space)
+{
+    /// <summary>All fields of an absent entry read as zero or empty.</summary>
+    public WireReader Read(EntryKind kind, string name = "", long number = 0) => new(state.Find(Key(kind, name, number)));
+
+    public bool Has(EntryKind kind, string name, long number = 0) => state.Contains(Key(kind, name, number));
+
+    public void Put(EntryKind kind, string name, long number, ReadOnlySpan<byte> value) => state.Put(Key(kind, name, number), value);
+
+    public void Delete(EntryKind kind, string name, long number = 0) => state.Delete(Key(kind, name, number));
+
+    /// <summary>Both bounds are inclusive.</summary>
+    public IEnumerable<(long Number, WireReader Value)> Scan(
+        EntryKind kind, string name, long first = 0, long last = long.MaxValue, bool isDescending = false)
+    {
+        if (first > last)
+            return [];
+        var from = Key(kind, name, first);
+        byte[] limit = [.. Key(kind, name, last), 0];
+        return (isDescending ? state.ScanDown(from, limit) : state.Scan(from, limit))
+            .Select(entry => (BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(^8)), new WireReader(entry.Value)));
+    }
+
+    private ReadOnlySpan<byte> Key(EntryKind kind, string name, long number)
+    {
+        Span<byte> ordered = stackalloc byte[8];
+        BinaryPrimitives.WriteInt64BigEndian(ordered, number);
+        return new WireWriter().Text(space).Number((long)kind).Text(name).Raw(ordered).Span;
+    }
+}
