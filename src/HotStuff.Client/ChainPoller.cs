@@ -8,7 +8,7 @@ namespace HotStuff.Client;
 /// Repeats a query as the chain grows. The query names the highest block that it covers, so all replicas that have executed that block give
 /// the same response. Replicas hold a query for the next block until they have executed it.
 /// </summary>
-internal sealed class ChainPoller(IHotStuffClient client)
+public sealed class ChainPoller(IHotStuffClient client)
 {
     // A faulty replica among the f+1 can report the lowest allowed height, and so limit the reader to one block per query. After this many
     // single steps, the reader also requests the replicas' status.

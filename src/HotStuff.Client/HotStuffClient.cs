@@ -32,6 +32,9 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <inheritdoc/>
     public ClientStatistics Statistics => _connection.Commands.Statistics();
 
+    /// <inheritdoc/>
+    public int MaxCommandBytes => _connection.Links.Current.Configuration.Limits.MaxCommandBytes;
+
     /// <summary>Whether the latest known epoch has separate authorities.</summary>
     internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
 

@@ -62,6 +62,9 @@ public enum ClientFailure
 
     /// <summary>No checkpoint exists yet to prove a value. Retry later.</summary>
     NoCheckpoint,
+
+    /// <summary>The answer to a query exceeds 16 MiB. Ask for less.</summary>
+    AnswerTooLarge,
 }
 
 /// <summary>A failed request, with a one-line message.</summary>

@@ -12,6 +12,9 @@ public interface IHotStuffClient : IAsyncDisposable
     /// <summary>The client's counters.</summary>
     ClientStatistics Statistics { get; }
 
+    /// <summary>The size limit of a command in the latest epoch that the client has entered.</summary>
+    int MaxCommandBytes => new ProtocolLimits().MaxCommandBytes;
+
     /// <summary>
     /// Submits a command and returns its result. Concurrent commands execute in any order; to order two, await the first.
     /// </summary>

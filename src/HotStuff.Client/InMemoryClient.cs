@@ -76,6 +76,9 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         }
     }
 
+    /// <inheritdoc/>
+    public int MaxCommandBytes => _chain.Limits.MaxCommandBytes;
+
     bool IKnownEpochs.HasSignedCommands => true;
 
     int IKnownEpochs.MaxCommandBytesEver => _chain.Limits.MaxCommandBytes;
@@ -212,7 +215,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         var segment = CommandSegment.Create(_session, ++_executed, [command]);
         var results = _clients.Execute(segment, _chain.Machine, _chain.NextBlock()).GetEnumerator();
         results.MoveNext();
-        return results.Current;
+        return results.Current with { Height = new Height(_chain.Height) };
     }
 
     private void RequireRoom(ReadOnlyMemory<byte> command)

@@ -7,36 +7,45 @@ namespace HotStuff.Client;
 /// One session shared by a process, opened and reopened on demand. Concurrent calls share one attempt to connect. If it fails, they all
 /// fail, and the next call retries.
 /// </summary>
-internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IHostedClient, IDisposable
+public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IHostedClient, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
     private Task<HotStuffClient>? _attempt;
 
-    public HostRuntime Runtime => options.Runtime;
+    HostRuntime IHostedClient.Runtime => options.Runtime;
 
+    /// <inheritdoc/>
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    public int MaxCommandBytesEver => (_client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue;
+    /// <inheritdoc/>
+    public int MaxCommandBytes => _client?.MaxCommandBytes ?? options.Genesis.Limits.MaxCommandBytes;
 
-    public bool HasSignedCommands => options.Genesis.Limits.Format.HasSignedCommands;
+    int IKnownEpochs.MaxCommandBytesEver => (_client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue;
 
-    public int TypedFormat => (_client as IKnownEpochs)?.TypedFormat ?? options.Genesis.Limits.TypedFormat;
+    bool IKnownEpochs.HasSignedCommands => options.Genesis.Limits.Format.HasSignedCommands;
 
+    int IKnownEpochs.TypedFormat => (_client as IKnownEpochs)?.TypedFormat ?? options.Genesis.Limits.TypedFormat;
+
+    /// <inheritdoc/>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(UseAsync(client => client.SubmitAsync(command, cancellationToken).AsTask(), cancellationToken));
 
+    /// <inheritdoc/>
     public Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.SubmitWithReceiptAsync(command, cancellationToken), cancellationToken);
 
+    /// <inheritdoc/>
     public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.ReadAsync(command, cancellationToken), cancellationToken);
 
-    // Connecting is left to the caller's ordered read, so that an outage costs one ConnectTimeout and not two.
+    /// <inheritdoc/>
+    /// <remarks>Connecting is left to the caller's ordered read, so that an outage costs one ConnectTimeout and not two.</remarks>
     public Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
         _client?.TryQueryLatestAsync(query, cancellationToken) ?? Task.FromResult<QueryResult?>(null);
 
+    /// <inheritdoc/>
     public ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default)
     {
@@ -49,22 +58,27 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
     }
 
+    /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.QueryAsync(query, cancellationToken), cancellationToken);
 
+    /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.QueryAsync(query, atLeast, cancellationToken), cancellationToken);
 
+    /// <inheritdoc/>
     public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.ReadWithProofAsync(key, cancellationToken), cancellationToken);
 
+    /// <inheritdoc/>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(
         bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.StatusAsync(includeDigest, timeout, cancellationToken), cancellationToken);
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Runtime.CancelAsync(_closed);
+        await options.Runtime.CancelAsync(_closed);
         Task attempt;
         lock (_lock)
             attempt = _attempt ?? Task.CompletedTask;

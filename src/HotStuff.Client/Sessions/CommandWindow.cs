@@ -149,7 +149,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             AdvanceTo(answer.Height);
             var failure = Failure(answer.Status);
             IsSpent |= failure is not (ClientFailure.None or ClientFailure.Denied);
-            Decide(ref slot, result.Sequence, answer.Status, answer.Result, failure, deliveries);
+            Decide(ref slot, result.Sequence, answer, failure, deliveries);
         }
 
         Advance();
@@ -169,7 +169,7 @@ internal sealed class CommandWindow(int capacity, int needed)
 
             if (isFinal)
             {
-                Decide(ref slot, sequence, default, default, failure, deliveries);
+                Decide(ref slot, sequence, default, failure, deliveries);
             }
             else if (slot.Owner is { } owner)
             {
@@ -268,14 +268,13 @@ internal sealed class CommandWindow(int capacity, int needed)
         rivals.RemoveAll(rival => rival.Voters.Count == 0);
     }
 
-    private void Decide(
-        ref Slot slot, long sequence, CommandStatus status, ReadOnlyMemory<byte> result, ClientFailure failure, Deliveries deliveries)
+    private void Decide(ref Slot slot, long sequence, in Answer answer, ClientFailure failure, Deliveries deliveries)
     {
         _undecided--;
         if (--slot.Segment!.Undecided == 0)
             Decided?.Invoke(slot.Segment);
         if (slot.Owner is { } owner)
-            deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, status, result, failure));
+            deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, answer.Status, answer.Result, failure), answer.Height);
         if (slot.HasRivals)
             _rivals.Remove(sequence);
         slot = default;

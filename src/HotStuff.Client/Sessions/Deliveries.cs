@@ -1,3 +1,4 @@
+using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
@@ -12,11 +13,11 @@ internal sealed class Deliveries
     private CommandOutcome[] _outcomes = new CommandOutcome[64];
     private int _count;
 
-    public void Add(object owner, in CommandOutcome outcome)
+    public void Add(object owner, in CommandOutcome outcome, Height height = default)
     {
         if (owner is not IResultSink sink)
         {
-            Complete((TaskCompletionSource<CommandResult>)owner, outcome);
+            Complete((TaskCompletionSource<CommandResult>)owner, outcome, height);
             return;
         }
 
@@ -49,10 +50,10 @@ internal sealed class Deliveries
         _count = 0;
     }
 
-    private static void Complete(TaskCompletionSource<CommandResult> completion, in CommandOutcome outcome)
+    private static void Complete(TaskCompletionSource<CommandResult> completion, in CommandOutcome outcome, Height height)
     {
         if (outcome.Failure == ClientFailure.None)
-            completion.TrySetResult(new CommandResult(outcome.Sequence, outcome.Status, outcome.Result));
+            completion.TrySetResult(new CommandResult(outcome.Sequence, outcome.Status, outcome.Result) { Height = height });
         else if (outcome.Failure == ClientFailure.Denied)
             completion.TrySetException(Failures.Denied(outcome.Result.Span));
         else if (outcome.Sequence == 0)

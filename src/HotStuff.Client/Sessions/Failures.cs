@@ -86,6 +86,9 @@ internal static class Failures
         ClientFailure.QueryFailed,
         "the query failed in the state machines of f+1 replicas, or its response is too long: see the replicas' logs");
 
+    public static HotStuffClientException AnswerTooLarge() => new(
+        ClientFailure.AnswerTooLarge, "the answer to the query exceeds the limit of 16 MiB; read the data in pages");
+
     public static HotStuffClientException WrongChain(ChainId expected, string told) =>
         new(ClientFailure.WrongChain, $"the replicas belong to a different chain than the genesis file ({expected}): {told}");
 

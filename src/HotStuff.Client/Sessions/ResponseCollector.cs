@@ -122,6 +122,7 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
 {
     private readonly List<QueryResult> _answers = [];
     private int _failed;
+    private int _tooLarge;
     private int _denied;
 
     protected override void Count(int position, QueryReply reply)
@@ -130,8 +131,9 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
         switch (reply.Outcome)
         {
             case QueryReply.Types.Outcome.Failed:
+                _tooLarge += result.Span.SequenceEqual(QueryFailures.AnswerTooLarge.Span) ? 1 : 0;
                 if (++_failed >= needed)
-                    Completion.TrySetException(Failures.Query());
+                    Completion.TrySetException(_tooLarge >= needed ? Failures.AnswerTooLarge() : Failures.Query());
                 break;
             case QueryReply.Types.Outcome.Denied when height >= atLeast:
                 if (++_denied >= needed)

@@ -101,7 +101,7 @@ internal sealed class ClientOutbox(
         credit.ReleaseQuery();
         var digest = answer.LatestDigest ?? ByteString.Empty;
         if (answer.Result.Length + digest.Length >= ClientConnection.MaxRepliesBytes)
-            answer = answer with { Result = default, Outcome = QueryOutcome.Failed };
+            answer = answer with { Result = QueryFailures.AnswerTooLarge, Outcome = QueryOutcome.Failed };
 
         // Clients that do not sign their commands cannot parse a failure.
         if (options.Signatures is null && answer.Outcome != QueryOutcome.Answered)

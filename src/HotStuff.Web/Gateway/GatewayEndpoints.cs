@@ -225,7 +225,8 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         ClientFailure.CommandTooLarge => StatusCodes.Status413PayloadTooLarge,
         ClientFailure.Denied => StatusCodes.Status403Forbidden,
         ClientFailure.NoProof => StatusCodes.Status501NotImplemented,
-        ClientFailure.ResultForgotten or ClientFailure.QueryFailed => StatusCodes.Status500InternalServerError,
+        ClientFailure.ResultForgotten or ClientFailure.QueryFailed or ClientFailure.AnswerTooLarge =>
+            StatusCodes.Status500InternalServerError,
         ClientFailure.TimedOut => StatusCodes.Status504GatewayTimeout,
         _ => StatusCodes.Status503ServiceUnavailable,
     };
