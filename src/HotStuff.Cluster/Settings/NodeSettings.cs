@@ -32,6 +32,9 @@ public sealed record NodeSettings
     /// <summary>Where blocks and the safety record are kept.</summary>
     public required string DataDirectory { get; init; }
 
+    /// <summary>The built-in state machine of <c>hotstuff node</c>; null: that of the data directory.</summary>
+    internal string? Machine { get; init; }
+
     /// <summary>Where all committed blocks are kept for audits; null: they are only pruned.</summary>
     internal string? ArchiveDirectory { get; init; }
 
@@ -146,6 +149,7 @@ public sealed record NodeSettings
         NextEpochFile = read.OptionalFile("next-epoch-file"),
         MovedTo = ReadMovedTo(read),
         DataDirectory = read.File("data-directory"),
+        Machine = read.OneOf("machine", "auto", "kv", "events") is var machine and not "auto" ? machine : null,
         ArchiveDirectory = read.OptionalFile("archive-directory"),
         BackupKeys = read.PublicKeys("backup-keys"),
         RecordFile = read.OptionalFile("record-file"),

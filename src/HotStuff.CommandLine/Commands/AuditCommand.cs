@@ -1,6 +1,5 @@
 using System.CommandLine;
 using HotStuff.Cluster;
-using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
@@ -18,6 +17,7 @@ internal sealed class AuditCommand : HostCommand
         "--program", "Executes the commands with the service's program, a .dll or an executable, and compares the checkpoints", "FILE");
 
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "Executes the commands with the built-in key-value store");
+    private readonly Option<string?> _machine = BuiltInMachines.Option("Executes the commands with this built-in state machine");
     private readonly Option<string?> _export = NewOption.OptionalText(
         "--export", "Writes each command with time, caller and result to a new file, as JSON Lines", "FILE");
 
@@ -28,7 +28,7 @@ internal sealed class AuditCommand : HostCommand
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
-        Add(_genesis, _program, _keyValue, _export, _backup, _minHeight);
+        Add(_genesis, _program, _keyValue, _machine, _export, _backup, _minHeight);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -40,11 +40,11 @@ internal sealed class AuditCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
-        var isKeyValue = arguments.GetValue(_keyValue);
-        if (program is not null && isKeyValue)
-            throw ProblemException.Usage("--program cannot be combined with --key-value");
-        if (arguments.GetValue(_export) is not null && program is null && !isKeyValue)
-            throw ProblemException.Usage("--export needs --program or --key-value, because results come from executing the commands");
+        var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
+        if (program is not null && machine is not null)
+            throw ProblemException.Usage("--program cannot be combined with --key-value or --machine");
+        if (arguments.GetValue(_export) is not null && program is null && machine is null)
+            throw ProblemException.Usage("--export needs --program, --key-value or --machine, because results come from execution");
         var archives = arguments.GetRequiredValue(_archives);
         if (Array.Find(archives, archive => !Directory.Exists(archive)) is { } missing)
             throw ProblemException.Usage($"there is no directory '{missing}'; allowed: a replica's hotstuff.archive-directory, or a copy");
@@ -57,7 +57,8 @@ internal sealed class AuditCommand : HostCommand
         Crypto.Genesis.Load(plan.GenesisFile);
         Console.Out.Write(program is not null
             ? await program.RunAsync(plan, cancellationToken)
-            : await Task.Run(() => isKeyValue ? plan.Run(new KeyValueStore()) : plan.Verify()).WaitAsync(cancellationToken));
+            : await Task.Run(() => machine is null ? plan.Verify() : plan.Run(BuiltInMachines.Create(machine)))
+                .WaitAsync(cancellationToken));
         return ExitCode.Ok;
 
         string? FullPathOf(Option<string?> option) => arguments.GetValue(option) is { } given ? Path.GetFullPath(given) : null;

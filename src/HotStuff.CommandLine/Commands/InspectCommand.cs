@@ -23,6 +23,7 @@ internal sealed class InspectCommand : HostCommand
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "The chain runs the built-in key-value store");
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs");
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes the page as JSON");
     private readonly Option<string?> _export = NewOption.OptionalText(
         "--export", "Writes all pages of the view to a new file, as JSON Lines; without a view, the rows of all tables", "FILE");
@@ -32,7 +33,7 @@ internal sealed class InspectCommand : HostCommand
     {
         Arguments.Add(_backup);
         Arguments.Add(_view);
-        Add(_genesis, _program, _keyValue, _json, _export);
+        Add(_genesis, _program, _keyValue, _machine, _json, _export);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -45,8 +46,9 @@ internal sealed class InspectCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
-        if (program is null != arguments.GetValue(_keyValue))
-            throw ProblemException.Usage("name the chain's state machine with either --program FILE or --key-value");
+        var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
+        if (program is null == machine is null)
+            throw ProblemException.Usage("name the chain's state machine with either --program FILE, --key-value or --machine NAME");
         var backup = arguments.GetRequiredValue(_backup);
         if (!File.Exists(backup))
             throw ProblemException.Usage($"there is no backup file '{backup}'; to inspect a running replica, use 'hotstuff pbm inspect'");
@@ -56,12 +58,12 @@ internal sealed class InspectCommand : HostCommand
         if (arguments.GetValue(_export) is { } export)
         {
             var plan = new ExportPlan(genesis, Path.GetFullPath(backup), words is [] ? null : RequestOf(words), Path.GetFullPath(export));
-            Console.Out.WriteLine(await RunAsync(plan, program, cancellationToken));
+            Console.Out.WriteLine(await RunAsync(plan, program, machine, cancellationToken));
             return ExitCode.Ok;
         }
 
         var request = RequestOf(words);
-        var report = await RunAsync(new InspectionPlan(genesis, Path.GetFullPath(backup), request), program, cancellationToken);
+        var report = await RunAsync(new InspectionPlan(genesis, Path.GetFullPath(backup), request), program, machine, cancellationToken);
         var page = JsonNode.Parse(report, documentOptions: new() { MaxDepth = Shown.MaxDepth })!;
         OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request, page), arguments.GetValue(_json));
         return ExitCode.Ok;
@@ -80,6 +82,7 @@ internal sealed class InspectCommand : HostCommand
         }
     }
 
-    private static Task<string> RunAsync(OfflinePlan plan, ServiceProgram? program, CancellationToken cancellation) =>
-        program?.RunAsync(plan, cancellation) ?? Task.Run(() => plan.Run(new KeyValueStore()), cancellation).WaitAsync(cancellation);
+    private static Task<string> RunAsync(OfflinePlan plan, ServiceProgram? program, string? machine, CancellationToken cancellation) =>
+        program?.RunAsync(plan, cancellation)
+        ?? Task.Run(() => plan.Run(BuiltInMachines.Create(machine)), cancellation).WaitAsync(cancellation);
 }

@@ -1,11 +1,10 @@
 using System.CommandLine;
 using HotStuff.Cluster;
 using HotStuff.Hosting;
-using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff node</c>: one replica of the key-value store.</summary>
+/// <summary><c>hotstuff node</c>: one replica of a built-in state machine.</summary>
 internal sealed class NodeCommand : HostCommand
 {
     // The time limit of a shutdown. Without it, a node that hangs during shutdown would block its parent process.
@@ -30,6 +29,7 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<string?> _state = NewOption.OptionalChoice(
         "--state", "Where the state is stored (hotstuff.state.store)", "PLACE", "memory", "disk");
 
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine (hotstuff.machine)");
     private readonly Option<string?> _archive = NewOption.OptionalText(
         "--archive", "Keeps all committed blocks in this directory, for hotstuff audit (hotstuff.archive-directory)", "DIR");
 
@@ -47,7 +47,7 @@ internal sealed class NodeCommand : HostCommand
             "node", "Runs one replica until SIGTERM or Ctrl-C. Every setting can also be given as an environment variable (HOTSTUFF__...).")
     {
         _extension = extension;
-        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _archive, _record])
+        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _machine, _state, _archive, _record])
             Options.Add(option);
         // Hidden options, used by the commands that start replicas.
         foreach (var option in (Option[])[_logFile, _parentPipe, _ownSession, .. extension?.Options ?? []])
@@ -91,7 +91,7 @@ internal sealed class NodeCommand : HostCommand
         var control = new LogControl(settings.LogLevel);
         await using var log = NodeLog.Create(control, identity.Replica.ToString(), settings.LogFile);
 
-        var setup = new ReplicaSetup(settings, files, identity, new KeyValueStore(), new SerilogLoggers(), control);
+        var setup = new ReplicaSetup(settings, files, identity, BuiltInMachines.Open(settings), new SerilogLoggers(), control);
         var starting = HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
         await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Warm-up makes startup long enough for a signal to arrive during it.
@@ -131,6 +131,7 @@ internal sealed class NodeCommand : HostCommand
         Set("hotstuff.next-epoch-file", _epoch);
         Set("hotstuff.moved-to", _movedTo);
         Set("hotstuff.data-directory", _data);
+        Set("hotstuff.machine", _machine);
         Set("hotstuff.state.store", _state);
         Set("hotstuff.archive-directory", _archive);
         Set("hotstuff.record-file", _record);

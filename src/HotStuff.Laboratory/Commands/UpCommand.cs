@@ -15,6 +15,7 @@ internal sealed class UpCommand : HostCommand
         "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
         "KEY,KEY");
 
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string?> _epoch = NewOption.OptionalText(
         "--epoch", "The current epoch's file, for replicas that have new keys and no data", "FILE");
 
@@ -23,6 +24,7 @@ internal sealed class UpCommand : HostCommand
     {
         Options.Add(_directory);
         _cluster.AddTo(this);
+        Options.Add(_machine);
         Options.Add(_authorities);
         Options.Add(_epoch);
     }
@@ -62,6 +64,7 @@ internal sealed class UpCommand : HostCommand
         var spec = _cluster.Read(arguments);
         return spec with
         {
+            Machine = arguments.GetValue(_machine),
             Limits = spec.Limits with { Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) },
         };
     }
@@ -80,6 +83,8 @@ internal sealed class UpCommand : HostCommand
         var checkpoints = genesis.Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
         Refuse(_cluster.Checkpoints, arguments.GetValue(_cluster.Checkpoints), checkpoints);
         Refuse(_cluster.BasePort, arguments.GetValue(_cluster.BasePort), (int?)genesis.Validators[0].Address.Ports.Ops);
+        if (arguments.GetValue(_machine) is { } machine)
+            Refuse(_machine, machine, directory.NodeSettings(default).Machine ?? BuiltInMachines.KeyValue);
         foreach (var option in (Option[])[_cluster.Durability, _cluster.State, _cluster.Timeout, _authorities])
         {
             if (arguments.IsGiven(option))

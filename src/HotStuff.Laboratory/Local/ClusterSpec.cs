@@ -63,6 +63,9 @@ internal sealed record ClusterSpec
     /// <summary>Whether replica processes run <see cref="Counter"/> instead of the key-value store.</summary>
     public bool Typed { get; init; }
 
+    /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
+    public string? Machine { get; init; }
+
     public PortPlan Ports => BasePort is { } port ? PortPlan.From(port) : PortPlan.Default;
 
     /// <exception cref="ProblemException">A killed replica would stop the cluster, or could not rejoin it.</exception>
@@ -82,6 +85,7 @@ internal sealed record ClusterSpec
         "hotstuff {",
         $"  durability = {Durability}",
         .. State == "disk" ? (string[])["  state.store = disk"] : [],
+        .. Machine is null ? [] : (string[])[$"  machine = {Machine}"],
         .. TimeoutMs is { } timeout ? (string[])[string.Create(CultureInfo.InvariantCulture, $"  view-timeout.base = {timeout} ms")] : [],
         .. DelayMs == 0 ? [] : (string[])[$"  consensus.test-delay = {DelayMs} ms"],
         .. Bandwidth is { } cap ? (string[])[$"  consensus.test-bandwidth = {cap}"] : [],

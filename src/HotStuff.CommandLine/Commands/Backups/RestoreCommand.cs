@@ -10,6 +10,7 @@ internal sealed class RestoreCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The backup" };
     private readonly Option<string?> _data = NewOption.OptionalText("--data", "The replica's data directory, which must be empty", "DIR");
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs, if not kv");
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
         "--lost-chain", "All replicas have lost their data: prepares to restart the chain from the backup, which the owners must approve");
@@ -18,7 +19,7 @@ internal sealed class RestoreCommand : HostCommand
         : base("restore", "Fills a replica's empty data directory from a backup, to join a running chain or to restart a lost one.")
     {
         Add(_file);
-        Add(_data, _lostChain);
+        Add(_data, _machine, _lostChain);
         _current.AddTo(this);
     }
 
@@ -53,6 +54,7 @@ internal sealed class RestoreCommand : HostCommand
                 text.ShowProgress(bytes, backup.Length);
             },
         }.Into(data, options.Genesis);
+        BuiltInMachines.Remember(data, arguments.GetValue(_machine));
         Console.Out.WriteLine($"{data}: {BackupText.Describe(backup)}");
         Terminal.Lines(isLost ? Consequences(backup) : ["Start the replica. It fetches the later blocks from the others."]);
         return ExitCode.Ok;

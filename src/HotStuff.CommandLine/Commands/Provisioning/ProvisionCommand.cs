@@ -16,6 +16,7 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The absolute path of your own .NET program on the machine, which then runs instead of hotstuff node", "PATH");
 
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory, which must not exist yet", "production", "DIR");
     private readonly Option<bool> _signers = NewOption.Flag(
         "--signers", "Keeps each replica's keys in a separate signer process, which never signs conflicting messages");
@@ -46,7 +47,7 @@ internal sealed class ProvisionCommand : HostCommand
 
     public ProvisionCommand()
         : base("provision", "Creates the deployment files for all machines of a new cluster, or for your own replica of a chain.") =>
-        Add([_hosts, .. _own.All, _out, _program, _signers, _kubernetes, _ipv6, _days, .. ChainOptions]);
+        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, _kubernetes, _ipv6, _days, .. ChainOptions]);
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -64,6 +65,8 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_out.Name} must name a new directory");
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists and was not changed; --out DIR writes elsewhere");
+        if (arguments.IsGiven(_machine) && arguments.IsGiven(_program))
+            throw ProblemException.Usage($"{_machine.Name} cannot be combined with {_program.Name}, which has its own state machine");
         var own = _own.Read(arguments);
         if (own is null && !arguments.IsGiven(_hosts))
             throw ProblemException.Usage($"{_hosts.Name} is missing; allowed: {_hosts.Name} for a new cluster, or --genesis with --key");
@@ -135,6 +138,7 @@ internal sealed class ProvisionCommand : HostCommand
             IsIndependent = own is not null,
             Epoch = own?.Epoch,
             Program = ProgramOf(arguments),
+            StateMachine = arguments.GetValue(_machine),
         };
     }
 

@@ -33,6 +33,9 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>The path of the program that hosts the replica; null for <c>hotstuff node</c>.</summary>
     public string? Program { get; init; }
 
+    /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
+    public string? StateMachine { get; init; }
+
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
@@ -108,7 +111,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         #   {{Program ?? $"hotstuff node --config {Settings}"}}
         hotstuff {
           genesis-file = "genesis.json"
-          data-directory = "data"
+          data-directory = "data"{{(StateMachine is null ? "" : $"\n  machine = {StateMachine}")}}
           {{KeySettings}}{{(EpochFileName is { } epoch ? $"\n  next-epoch-file = \"{epoch}\"" : "")}}
 
           # Also connections on this machine are encrypted.
