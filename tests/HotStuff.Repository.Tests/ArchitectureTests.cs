@@ -48,6 +48,7 @@ public class ArchitectureTests
         ],
         ["HotStuff.Analyzers"] = [],
         ["HotStuff.Typed"] = ["HotStuff.Client", "HotStuff.Analyzers"],
+        ["HotStuff.Persistence"] = ["HotStuff.Client"],
         ["HotStuff.NodeSimulation"] = ["HotStuff.Cluster", "HotStuff.Simulation", "HotStuff.Typed"],
         ["HotStuff.TestKit"] = ["HotStuff.Hosting", "HotStuff.NodeSimulation"],
         ["HotStuff.CommandLine"] = ["HotStuff.Hosting"],
@@ -133,7 +134,7 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void Only_network_cluster_and_their_tests_use_Akka()
+    public void Only_network_cluster_persistence_and_their_users_reference_Akka()
     {
         var users = Directory.GetFiles(Checkout.Root, "*.csproj", SearchOption.AllDirectories)
             .Where(project => References(project, "PackageReference").Any(package => package.StartsWith("Akka", StringComparison.Ordinal)))
@@ -141,7 +142,11 @@ public class ArchitectureTests
             .ToList();
 
         Assert.Contains("HotStuff.Cluster", users);
-        Assert.Empty(users.Except(["HotStuff.Network", "HotStuff.Network.Tests", "HotStuff.Cluster", "HotStuff.Cluster.Tests"]));
+        Assert.Empty(users.Except(
+        [
+            "HotStuff.Network", "HotStuff.Network.Tests", "HotStuff.Cluster", "HotStuff.Cluster.Tests",
+            "HotStuff.Persistence", "HotStuff.Persistence.Tests", "HotStuff.Benchmarks", "Sharding",
+        ]));
     }
 
     [Fact]

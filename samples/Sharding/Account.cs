@@ -1,0 +1,46 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+
+namespace Sharding;
+
+public sealed record Deposit(long Cents);
+
+public sealed record GetBalance;
+
+public sealed record Deposited(long Cents);
+
+public sealed record Balance(long Cents);
+
+/// <summary>An ordinary persistent actor.</summary>
+public sealed class Account : ReceivePersistentActor
+{
+    private long _cents;
+
+    public Account(string id)
+    {
+        PersistenceId = $"account-{id}";
+        Recover<SnapshotOffer>(offer => _cents = ((Balance)offer.Snapshot).Cents);
+        Recover<Deposited>(deposited => _cents += deposited.Cents);
+        Command<GetBalance>(_ => Sender.Tell(_cents));
+        Command<Deposit>(deposit => Persist(new Deposited(deposit.Cents), deposited =>
+        {
+            Sender.Tell(_cents += deposited.Cents);
+            if (LastSequenceNr % 10 == 0)
+                SaveSnapshot(new Balance(_cents));
+        }));
+        Command<SaveSnapshotSuccess>(saved => DeleteSnapshots(new SnapshotSelectionCriteria(saved.Metadata.SequenceNr - 1)));
+        Command<DeleteSnapshotsSuccess>(_ => { });
+    }
+
+    public override string PersistenceId { get; }
+}
+
+public sealed class DepositTagger : IWriteEventAdapter
+{
+    public const string Tag = "deposits";
+
+    public string Manifest(object evt) => "";
+
+    public object ToJournal(object evt) => new Tagged(evt, [Tag]);
+}

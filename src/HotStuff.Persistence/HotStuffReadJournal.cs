@@ -1,0 +1,84 @@
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+
+namespace HotStuff.Persistence;
+
+/// <summary>Akka's eight standard queries. Offsets are <see cref="Sequence"/> numbers in the chain's order, so none is skipped.</summary>
+public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery,
+    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
+{
+    /// <summary>The plugin id for <c>ReadJournalFor</c>.</summary>
+    public const string Identifier = "akka.persistence.query.journal.hotstuff";
+
+    private readonly StoreClient _store;
+    private readonly Payloads _payloads;
+    private readonly EventAdapters _adapters;
+
+    internal HotStuffReadJournal(ExtendedActorSystem system, Config config)
+    {
+        (_store, _payloads) = (StoreClient.Of(system), new Payloads(system));
+        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(config.GetString("write-plugin"));
+    }
+
+    /// <inheritdoc/>
+    public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
+
+    /// <inheritdoc/>
+    public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        Events(new(_store, EventIndex.ById, persistenceId, isLive: true), Math.Max(fromSequenceNr, 1), toSequenceNr);
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        Events(new(_store, EventIndex.ById, persistenceId), Math.Max(fromSequenceNr, 1), toSequenceNr);
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset) =>
+        Events(new(_store, EventIndex.ByTag, StoreClient.Checked(tag, "the tag"), isLive: true), After(offset));
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset) =>
+        Events(new(_store, EventIndex.ByTag, StoreClient.Checked(tag, "the tag")), After(offset));
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset? offset) => Events(new(_store, EventIndex.All, "", isLive: true), After(offset));
+
+    /// <inheritdoc/>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset? offset) => Events(new(_store, EventIndex.All, ""), After(offset));
+
+    private static long After(Offset? offset) => offset switch
+    {
+        null or NoOffset => 1,
+        Sequence sequence => Math.Clamp(sequence.Value, 0, long.MaxValue - 1) + 1,
+        FromEnd { Count: > 0 and <= EventLimits.Rewind } last => -last.Count,
+        _ => throw new ArgumentException(
+            $"the offset is {offset}; allowed: NoOffset, Sequence, or FromEnd with up to {EventLimits.Rewind} events", nameof(offset)),
+    };
+
+    // With the buffer, a stream completes after its last element without waiting for more demand.
+    private static Source<IndexEntry, NotUsed> Entries(IndexReader reader, long first, long last) =>
+        Source.From(() => reader.ReadAsync(first, last)).SelectMany(page => page).Buffer(16, OverflowStrategy.Backpressure);
+
+    private Source<string, NotUsed> Ids(bool isLive) =>
+        Entries(new(_store, EventIndex.Ids, "", isLive), 1, long.MaxValue).Select(entry => entry.Id);
+
+    private Source<EventEnvelope, NotUsed> Events(IndexReader reader, long first, long last = long.MaxValue) =>
+        Entries(reader, first, last).SelectMany(entry =>
+        {
+            var (record, (value, manifest)) = (entry.Record, _payloads.Read(entry.Record.Payload));
+            return _adapters.Get(value.GetType()).FromJournal(value, manifest).Events.Select(adapted =>
+                new EventEnvelope(new Sequence(record.Offset), entry.Id, entry.Sequence, adapted, record.Ticks, record.Tags));
+        });
+}
+
+internal sealed class ReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
+{
+    public IReadJournal GetReadJournal() => new HotStuffReadJournal(system, config);
+}

@@ -1,0 +1,127 @@
+using System.Buffers;
+using HotStuff.Consensus;
+
+namespace HotStuff.Persistence.Tests;
+
+public sealed class EventStoreTests
+{
+    [Fact]
+    public void Random_and_damaged_requests_throw_nothing_and_run_alike_twice()
+    {
+        var (random, operations, succeeded) = (new Random(6), Enum.GetValues<EventOperation>(), new HashSet<EventOperation>());
+        IStateMachine machine = new RunTwice(() => new EventStore());
+        for (var step = 1; step < 20_000; step++)
+        {
+            // RunTwice copies the state for each command, so only the first steps use it.
+            machine = step % 500 == 0 ? new EventStore() : machine;
+            var operation = operations[random.Next(operations.Length)];
+            var bytes = Fill(Request(operation, Text()), operation switch
+            {
+                EventOperation.End or EventOperation.Snapshots or EventOperation.Download or EventOperation.Delete => "n",
+                EventOperation.Page or EventOperation.Rewind or EventOperation.Growth => "nnn",
+                EventOperation.Upload or EventOperation.DeleteSnapshot => "nt",
+                EventOperation.Append => "tntne",
+                EventOperation.SaveSnapshot => "nntnt",
+                EventOperation.Acquire => "tnn",
+                EventOperation.Lease => "",
+                _ => "t",
+            }).Span.ToArray();
+            if (step % 3 == 0)
+                random.NextBytes(bytes.AsSpan(random.Next(bytes.Length)));
+            bytes = step % 7 == 0 ? bytes[..random.Next(bytes.Length)] : bytes;
+
+            if (Apply(machine, bytes, step * 5000) == EventStatus.Ok | Query(machine, bytes)[0] == (byte)EventStatus.Ok)
+                succeeded.Add(operation);
+        }
+
+        Assert.Equal(operations, succeeded.Order());
+
+        string Text() => random.GetItems<string>(["", "a", "a", "a", "b", new string('c', 512)], 1)[0];
+
+        WireWriter Fill(WireWriter writer, string fields) => fields.Aggregate(writer, (to, kind) => kind switch
+        {
+            'n' => to.Number(random.GetItems<long>([0, 0, 0, 0, 1, 1, 2, 3, long.MaxValue - 1, long.MaxValue], 1)[0]),
+            't' => to.Text(Text()),
+            _ => to.Bytes(Fill(new(), "n").Tags([Text(), Text()]).Text(Text()).Span),
+        });
+    }
+
+    [Theory]
+    [InlineData("mine", ClientRights.Read, "", "shop", true, false)]
+    [InlineData("mine", ClientRights.Write, "", "shop", false, true)]
+    [InlineData("mine", ClientRights.Read | ClientRights.Write, "shop", "shop", true, true)]
+    [InlineData("mine", ClientRights.Read | ClientRights.Write, "shop", "shopping", false, false)]
+    [InlineData("mine", ClientRights.Read | ClientRights.Write, "", "KEY/shop", true, true)]
+    [InlineData("other", ClientRights.Read | ClientRights.Write, "", "KEY/shop", true, false)]
+    public async Task Rights_scope_and_owner_decide_who_reads_and_writes_a_space(
+        string authority, ClientRights rights, string scope, string space, bool reads, bool writes)
+    {
+        var client = new InMemoryClient(new EventStore()).As(authority, rights: rights, scope: scope);
+        space = space.Replace("KEY", TestAuthorities.OwnerOf("mine"), StringComparison.Ordinal);
+        foreach (var operation in Enum.GetValues<EventOperation>())
+        {
+            var denial = await Record.ExceptionAsync(() => client.ReadAsync(Request(operation, "a", space).Memory));
+            Assert.Equal(operation < EventOperation.Append ? reads : writes, denial is null);
+        }
+    }
+
+    [Fact]
+    public void Abandoned_uploads_are_removed_but_those_of_snapshots_stay_unchanged()
+    {
+        var store = new EventStore();
+        Upload("kept", 0, 1);
+        Upload("abandoned", 0, 1);
+        Assert.Equal(EventStatus.Missing, Save(sequence: 1, uploaded: 2));
+        Assert.Equal(EventStatus.Ok, Save(sequence: 1, uploaded: 1));
+        Assert.Equal(EventStatus.Missing, Save(sequence: 2, uploaded: 2));
+        Assert.Equal(EventStatus.Malformed, Upload("kept", 2, 100_000));
+        Assert.Equal([7], Download("abandoned"));
+
+        Upload("new", 0, 100_002);
+        Upload("new", 1, 100_002);
+
+        Assert.Empty(Download("abandoned"));
+        Assert.Equal([7, 8], Download("kept"));
+
+        EventStatus Upload(string name, int position, long height) =>
+            Apply(store, Request(EventOperation.Upload, name).Number(position).Bytes([7]).Span, height);
+        EventStatus Save(int sequence, int uploaded) =>
+            Apply(store, Request(EventOperation.SaveSnapshot, "a").Number(sequence).Number(0).Text("kept").Number(uploaded).Bytes([8]).Span, 2);
+        byte[] Download(string name) => Query(store, Request(EventOperation.Download, name).Number(0).Span)[1..];
+    }
+
+    [Fact]
+    public void A_replica_that_is_ahead_responds_alike_and_one_that_is_behind_says_so()
+    {
+        var store = new EventStore();
+        var page = Request(EventOperation.Page, "").Number((long)EventIndex.All).Number(1).Number(1);
+        var growth = Request(EventOperation.Growth, "").Number(0).Number(0).Number(1);
+        Assert.Equal([(byte)EventStatus.Missing], Query(store, page.Span));
+
+        Assert.Equal(ReadAfterAppend(1), ReadAfterAppend(2));
+
+        byte[] ReadAfterAppend(int height)
+        {
+            var append = Request(EventOperation.Append, $"{height}").Text("writer").Number(0).Text("").Number(0).Bytes([1, 0, 0]);
+            Assert.Equal(EventStatus.Ok, Apply(store, append.Span, height));
+            return [.. Query(store, page.Span), .. Query(store, growth.Span)];
+        }
+    }
+
+    private static WireWriter Request(EventOperation operation, string name, string space = "s") =>
+        new WireWriter().Number((long)operation).Text(space).Text(name);
+
+    private static EventStatus Apply(IStateMachine machine, ReadOnlySpan<byte> command, long height)
+    {
+        var result = new ArrayBufferWriter<byte>();
+        machine.Apply(new CommandContext { Height = new Height(height) }, command, result);
+        return (EventStatus)result.WrittenSpan[0];
+    }
+
+    private static byte[] Query(IStateMachine machine, ReadOnlySpan<byte> query)
+    {
+        var result = new ArrayBufferWriter<byte>();
+        machine.Query(query, result);
+        return result.WrittenSpan.ToArray();
+    }
+}

@@ -1,0 +1,2 @@
+// Clusters would starve each other on two cores.
+[assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using HotStuff.Consensus;
+
+namespace HotStuff.Persistence.Tests;
+
+/// <summary>Records the requests to a chain, and lets a test delay or fail commands before or after they execute.</summary>
+internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
+{
+    public ConcurrentQueue<(EventOperation Operation, ReadOnlyMemory<byte> Bytes)> Requests { get; } = [];
+
+    public Func<EventOperation, Task> Before { get; set; } = _ => Task.CompletedTask;
+
+    public Func<EventOperation, Task> After { get; set; } = _ => Task.CompletedTask;
+
+    public ClientStatistics Statistics => chain.Statistics;
+
+    public int Count(EventOperation operation) => Requests.Count(request => request.Operation == operation);
+
+    public async Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    {
+        var (operation, before, after) = ((EventOperation)command.Span[0], Before, After);
+        Requests.Enqueue((operation, command));
+        await before(operation);
+        var result = await chain.ReadAsync(command, CancellationToken.None);
+        await after(operation);
+        return result;
+    }
+
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+        QueryAsync(query, default, cancellationToken);
+
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default)
+    {
+        Requests.Enqueue(((EventOperation)query.Span[0], query));
+        return chain.QueryAsync(query, atLeast, cancellationToken);
+    }
+
+    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        chain.StatusAsync(includeDigest, timeout, cancellationToken);
+
+    public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        new(ReadAsync(command, cancellationToken));
+
+    public ValueTask SubmitManyAsync(
+        ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    public ValueTask DisposeAsync() => chain.DisposeAsync();
+}
