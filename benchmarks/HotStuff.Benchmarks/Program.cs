@@ -13,6 +13,8 @@ if (args is ["audit", var commands])
     return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["compare", ..])
     return await Comparison.RunAsync(args[1..]);
+if (args is ["persistence", ..])
+    return await PersistenceComparison.RunAsync(args[1..]);
 if (args is ["prove", _, _])
     return Proving.Run(args[1..]);
 BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

@@ -3,23 +3,23 @@ using System.Globalization;
 namespace HotStuff.Benchmarks;
 
 /// <summary>Collects the rounds of a comparison, and writes their medians as Markdown.</summary>
-internal sealed class ComparisonTable
+internal sealed class ComparisonTable(string rival = "etcd")
 {
     private const string Begin = "<!-- comparison -->";
     private const string End = "<!-- end of comparison -->";
 
-    private readonly List<(string Row, double Ours, double? Etcd)> _rounds = [];
+    private readonly List<(string Row, double Ours, double? Theirs)> _rounds = [];
 
-    public void Add(string row, double ours, double? etcd = null)
+    public void Add(string row, double ours, double? theirs = null)
     {
-        _rounds.Add((row, ours, etcd));
-        Console.Error.WriteLine($"{row}: {Format([ours])}{(etcd is null ? "" : $", etcd {Format([etcd])}")}");
+        _rounds.Add((row, ours, theirs));
+        Console.Error.WriteLine($"{row}: {Format([ours])}{(theirs is null ? "" : $", {rival} {Format([theirs])}")}");
     }
 
-    public string ToMarkdown() => "| | HotStuff.Akka | etcd | ratio | rounds |\n|---|---|---|---|---|\n" + string.Concat(
+    public string ToMarkdown() => $"| | HotStuff.Akka | {rival} | ratio | rounds |\n|---|---|---|---|---|\n" + string.Concat(
         _rounds.GroupBy(round => round.Row, StringComparer.Ordinal).OrderByDescending(row => row.Count()).Select(row =>
-            $"| {row.Key} | {Format(row.Select(round => (double?)round.Ours))} | {Format(row.Select(round => round.Etcd))} "
-            + $"| {Format(row.Select(round => round.Ours / round.Etcd))} | {row.Count()} |\n"));
+            $"| {row.Key} | {Format(row.Select(round => (double?)round.Ours))} | {Format(row.Select(round => round.Theirs))} "
+            + $"| {Format(row.Select(round => round.Ours / round.Theirs))} | {row.Count()} |\n"));
 
     /// <summary>Replaces the text between the markers, or appends it with markers.</summary>
     public void WriteTo(string file, string caption)
