@@ -38,6 +38,7 @@ internal sealed class StoredState : IStateBackend
     private readonly CheckpointPace _pace;
     private readonly IWorker _checkpointThread;
     private readonly PagedFormat _paged;
+    private readonly SavedFeed? _feed;
 
     // Finding out a snapshot's format takes a read of its first chunk.
     private readonly ConditionalWeakTable<SnapshotManifest, ICheckpointFormat> _formats = [];
@@ -64,6 +65,7 @@ internal sealed class StoredState : IStateBackend
             HasPeers = setup.HasPeers,
         };
         _paged = new PagedFormat(Checkpoints, setup.Runtime);
+        _feed = setup.State.Stored is KeyValueStore store ? new SavedFeed(setup.Disk, store.Changes) : null;
     }
 
     /// <summary>The dependencies. The state machine must be an <see cref="IStoredMachine"/> in its initial state.</summary>
@@ -103,7 +105,7 @@ internal sealed class StoredState : IStateBackend
     {
         var disk = _setup.Disk;
         _isSuspect = disk.IsSuspect;
-        foreach (var name in disk.Names.Where(name => name != Live && !Checkpoints.IsKept(name) && IsOwn(name)))
+        foreach (var name in disk.Names.Where(name => name is not (Live or SavedFeed.Name) && !Checkpoints.IsKept(name) && IsOwn(name)))
             disk.Delete(name);
         _entries.Load = Load;
         if (_isSuspect || !TryResume())
@@ -118,6 +120,7 @@ internal sealed class StoredState : IStateBackend
             DeleteLive();
         }
 
+        _feed?.Load(resumed: _completed?.Id);
         if (_isSuspect)
         {
             _setup.Runtime.Reached(RarePath.DamagedStateDistrusted);
@@ -211,6 +214,7 @@ internal sealed class StoredState : IStateBackend
             return;
         _writer.WaitFor(_writer.Write(_live));
         ThrowIfFailed();
+        _feed?.Save(_completed.Id);
     }
 
     public void Distrust() => _setup.Disk.IsSuspect = _isDistrusted = true;
@@ -231,7 +235,7 @@ internal sealed class StoredState : IStateBackend
 
     /// <summary>Whether this class created the name. An operator's copies and <c>lost+found</c> are left alone.</summary>
     private static bool IsOwn(string name) => name.Split('.') is [var stem, .. var endings]
-        && (stem is Live or Next || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
+        && (stem is Live or Next or SavedFeed.Name || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
         && Array.TrueForAll(endings, ending => ending is "tmp" or "deleted");
 
     /// <summary>Restores a snapshot; false if it holds a page index and its entries are absent or damaged.</summary>

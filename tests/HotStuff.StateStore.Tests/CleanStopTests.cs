@@ -41,6 +41,29 @@ public sealed class CleanStopTests : IDisposable
     }
 
     [Fact]
+    public void The_change_feed_survives_a_clean_stop_but_is_not_loaded_into_a_later_state()
+    {
+        using var replica = Loaded(Rocks(), isPaged: true);
+        var before = Changes();
+        Assert.NotEmpty(KeyValueChanges.TryReadPage(before)!.Changes);
+
+        Assert.Equal(0, Restart(replica));
+        Assert.Equal(before, Changes());
+
+        replica.Commit([KeyValueCommand.Increment("n"u8, 1)]);
+        replica.Checkpoint();
+        replica.Start(isOnDisk: false);
+        Assert.Equal([KeyValueChanges.Gone], Changes());
+
+        byte[] Changes()
+        {
+            var page = new System.Buffers.ArrayBufferWriter<byte>();
+            replica.State.Query(new ChangesQuery([], new ChangePlace(1, 80), Blocks, Last: default(ChangedBlock)).Write(), page);
+            return page.WrittenSpan.ToArray();
+        }
+    }
+
+    [Fact]
     public void A_state_that_has_diverged_is_not_saved()
     {
         using var replica = Loaded(Rocks());

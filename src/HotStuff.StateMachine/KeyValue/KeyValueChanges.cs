@@ -148,6 +148,49 @@ internal sealed class KeyValueChanges
         _complete = ChangePlace.EndOf(height);
     }
 
+    /// <summary>Writes the position at which the feed starts, and each chunk's bytes, last position and blocks.</summary>
+    public void Save(IBufferWriter<byte> destination)
+    {
+        if (_complete is not { } start)
+            return;
+        var writer = new CanonicalWriter(destination.GetSpan(12 + _chunks.Sum(chunk => 20 + (16 * chunk.Blocks.Count) + chunk.Used)));
+        writer.Int64(start.Height);
+        writer.Int32(start.Position);
+        foreach (var chunk in _chunks)
+        {
+            writer.Int32(chunk.Used);
+            writer.Bytes(chunk.Bytes.AsSpan(0, chunk.Used));
+            writer.Int64(chunk.Last.Height);
+            writer.Int32(chunk.Last.Position);
+            writer.Int32(chunk.Blocks.Count);
+            foreach (var block in chunk.Blocks)
+            {
+                writer.Int64(block.Height);
+                writer.Int64(block.History);
+            }
+        }
+
+        destination.Advance(writer.Length);
+    }
+
+    /// <summary>Fills an empty feed with the output of <see cref="Save"/>.</summary>
+    public void Load(ReadOnlySpan<byte> saved)
+    {
+        var reader = new CanonicalReader(saved);
+        _complete = new ChangePlace(reader.Int64(), reader.Int32());
+        while (!reader.Failed && reader.Position < saved.Length)
+        {
+            var bytes = reader.Take(reader.Int32()).ToArray();
+            _chunks.Add(new Chunk(bytes) { Used = bytes.Length, Last = new ChangePlace(reader.Int64(), reader.Int32()) });
+            _bytes += bytes.Length;
+            for (var blocks = reader.Int32(); blocks > 0 && !reader.Failed; blocks--)
+                _chunks[^1].Blocks.Add(new ChangedBlock(reader.Int64(), reader.Int64()));
+        }
+
+        if (reader.Failed)
+            Forget();
+    }
+
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
     {
         if (_complete is null)
