@@ -108,6 +108,19 @@ public sealed class LatestQueryTests
     }
 
     [Fact]
+    public async Task A_new_session_reads_before_its_first_command()
+    {
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnExecuted = segment => Results.Of(segment, StateMachine.CommandStatus.SessionExpired));
+        await using var client = await cluster.ConnectToAllAsync();
+        await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitAsync(Query).Soon());
+        // This takes the lock under which the session is replaced.
+        _ = client.Statistics;
+
+        Assert.NotNull(await client.TryQueryLatestAsync(Query).Soon());
+    }
+
+    [Fact]
     public async Task A_nonce_of_another_length_ends_the_connection()
     {
         await using var cluster = await StartAsync();

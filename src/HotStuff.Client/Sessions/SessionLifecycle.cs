@@ -126,5 +126,7 @@ internal sealed class SessionLifecycle(
         var old = batcher.Identity;
         Begin(ClientIdentity.Signed(options, heights));
         old?.Dispose();
+        // Answers to linearizable queries name the session, also for a client that sends no commands.
+        batcher.OpenSession();
     }
 }
