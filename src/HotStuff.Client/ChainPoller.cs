@@ -74,6 +74,12 @@ public sealed class ChainPoller(IHotStuffClient client)
             {
                 // The chain is idle or unavailable.
             }
+            catch
+            {
+                // Pushed pages would skip the blocks of the unanswered query.
+                _subscription = null;
+                throw;
+            }
 
             // Forget the height and start again, since a salvage may have lowered it.
             Reached = null;

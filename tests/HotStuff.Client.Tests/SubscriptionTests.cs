@@ -89,6 +89,15 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task After_a_failed_query_no_pushed_page_skips_its_blocks()
+    {
+        await PushAsync([0, 1], () => Page(Start, 9));
+        await Assert.ThrowsAsync<IOException>(() => _poller.NextAsync(_ => throw new IOException(), hasMore: true, CancellationToken.None));
+
+        Assert.Equal("asked 8", await NextAsync());
+    }
+
+    [Fact]
     public async Task A_reader_that_falls_behind_the_buffer_continues_with_queries()
     {
         foreach (var height in new[] { 8, 9 })

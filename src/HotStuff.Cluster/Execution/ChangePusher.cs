@@ -14,15 +14,18 @@ internal sealed class ChangePusher(
     ReplicatedState state, QueryScheduler queries, ResultBacklog backlog, IActorRef executor, IActorRef gateway)
 {
     // A query catches up faster, because one answer covers many blocks.
-    public const int MaxBlocksBehind = 256;
+    public const int MaxBlocksBehind = 32;
+
+    public const int MaxSharedPages = 1024;
 
     private const int MaxPageBytes = 1024 * 1024;
-    private const int MaxSharedPages = 16;
+    private const int MaxSharedBytes = 4 * MaxPageBytes;
 
     private readonly List<Subscriber> _waiting = [];
 
-    // The latest pages, oldest first. Subscribers that get the same object share its signature.
-    private readonly List<SignablePage> _shared = [];
+    // The latest pages. Subscribers that get the same object share its signature.
+    private readonly Dictionary<PageStart, SignablePage> _shared = [];
+    private int _sharedBytes;
 
     public bool HasWaiting => _waiting.Count > 0;
 
@@ -41,8 +44,12 @@ internal sealed class ChangePusher(
         _waiting.RemoveAll(subscriber => TryWake(subscriber, lastChanged));
     }
 
-    /// <summary>The restored state may have another history.</summary>
-    public void OnRestored() => _shared.Clear();
+    /// <summary>Call it after a restore, because the state may have another history.</summary>
+    public void ForgetPages()
+    {
+        _shared.Clear();
+        _sharedBytes = 0;
+    }
 
     public void OnDue(Subscriber subscriber) => queries.Schedule(subscriber.Share, () =>
     {
@@ -82,7 +89,7 @@ internal sealed class ChangePusher(
                 return null;
             if (grant is not null && feed.FiltersFor(grant))
                 return Read(feed, subscriber, grant);
-            return _shared.FindLast(page => page.Start == subscriber.Next) ?? Share(Read(feed, subscriber, filteredFor: null));
+            return _shared.GetValueOrDefault(subscriber.Next) ?? Share(Read(feed, subscriber, filteredFor: null));
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
@@ -103,11 +110,12 @@ internal sealed class ChangePusher(
 
     private SignablePage? Share(SignablePage? page)
     {
-        if (page is not null)
-            _shared.Add(page);
-        if (_shared.Count > MaxSharedPages)
-            _shared.RemoveAt(0);
-        return page;
+        if (page is null)
+            return null;
+        if (_shared.Count == MaxSharedPages || _sharedBytes + page.Bytes.Length > MaxSharedBytes)
+            ForgetPages();
+        _sharedBytes += page.Bytes.Length;
+        return _shared[page.Start] = page;
     }
 
     /// <summary>Tells the executor that a subscriber has credit for its next page.</summary>

@@ -253,7 +253,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         if (_recovery.IsMissing)
             AskForState();
         PublishHeight();
-        _pusher.OnRestored();
+        _pusher.ForgetPages();
         WakeReaders();
     }
 

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 

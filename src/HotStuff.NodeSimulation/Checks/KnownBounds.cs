@@ -23,6 +23,7 @@ internal static class KnownBounds
                 ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
             ),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
+            (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
             (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending"]),
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
