@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
@@ -9,15 +8,10 @@ namespace HotStuff.Persistence;
 /// <summary>The journal. It rejects only what it has not sent: a sent command may still run, so its errors are failures.</summary>
 internal sealed class ChainJournal : AsyncWriteJournal
 {
-    private const int MaxRemembered = 100_000;
-
     private readonly StoreClient _store = StoreClient.Of(Context.System);
     private readonly Payloads _payloads = new(Context.System);
     private readonly RequestOrder _order = new();
-
-    // The highest sequence number at each id's latest recovery. It differs from the number before an actor's first stored event only if
-    // the actor's earlier events were rejected, so the table may be emptied when it is full.
-    private readonly ConcurrentDictionary<string, long> _recovered = [];
+    private readonly Writers _writers = new();
 
     public override async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         await _store.CheckHealthAsync(await base.CheckHealthAsync(cancellationToken), cancellationToken);
@@ -27,9 +21,8 @@ internal sealed class ChainJournal : AsyncWriteJournal
     {
         using var entered = await _order.EnterAsync(persistenceId);
         var end = await EventsOf(persistenceId).EndAsync(cancellationToken);
-        if (_recovered.Count >= MaxRemembered)
-            _recovered.Clear();
-        return _recovered[persistenceId] = end.Position;
+        _writers.NoteRecovered(persistenceId, end.Position);
+        return end.Position;
     }
 
     public override async Task ReplayMessagesAsync(
@@ -74,10 +67,11 @@ internal sealed class ChainJournal : AsyncWriteJournal
         foreach (var ofId in appends.GroupBy(append => append.Id))
         {
             using var entered = await _order.EnterAsync(ofId.Key);
-            foreach (var (id, writer, first, events) in ofId)
+            foreach (var append in ofId)
             {
-                var command = _store.Request(EventOperation.Append, id).Text(writer).Number(_recovered.GetValueOrDefault(id, first - 1));
-                await _store.SubmitAsync(command, events.Memory, isKept: false, cancellationToken);
+                var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
+                await _store.SubmitAsync(command, append.Events.Memory, isKept: false, cancellationToken);
+                append.Position.CompleteWrite(append.Last);
             }
         }
 
@@ -102,7 +96,8 @@ internal sealed class ChainJournal : AsyncWriteJournal
     {
         var events = (IImmutableList<IPersistentRepresentation>)write.Payload;
         var writer = StoreClient.Checked(events[0].WriterGuid ?? "", "the writer's id", EventLimits.WriterBytes);
-        var append = new Append(write.PersistenceId, writer, write.LowestSequenceNr, new WireWriter());
+        var position = _writers.Of(write.PersistenceId, writer, write.LowestSequenceNr);
+        var append = new Append(write.PersistenceId, writer, position, new WireWriter()) { Last = write.HighestSequenceNr };
         foreach (var one in events)
         {
             var (payload, tags) = one.Payload is Tagged tagged
@@ -119,9 +114,11 @@ internal sealed class ChainJournal : AsyncWriteJournal
     }
 
     /// <summary>Whole atomic writes that share a command.</summary>
-    private sealed record Append(string Id, string Writer, long First, WireWriter Events)
+    private sealed record Append(string Id, string Writer, Writers.Position Position, WireWriter Events)
     {
         public int Entries { get; set; }
+
+        public long Last { get; set; }
 
         public bool TryAdd(Append next, int room)
         {
@@ -133,6 +130,7 @@ internal sealed class ChainJournal : AsyncWriteJournal
 
             Events.Raw(next.Events.Span);
             Entries += next.Entries;
+            Last = next.Last;
             return true;
         }
     }

@@ -71,7 +71,7 @@ internal sealed class StoreClient : IExtension
     {
         [(byte)EventStatus.Ok, ..] => new WireReader(response[1..]),
         [(byte)EventStatus.Conflict] => throw new InvalidOperationException(
-            "another actor with this persistence id has written events since this actor recovered"),
+            "another actor with this persistence id has written events since this actor recovered, or its earlier events were lost"),
         [(byte)EventStatus.Missing] => throw new InvalidOperationException(
             "the data was deleted during the request, or the chain was restored to an earlier state"),
         _ => throw new InvalidOperationException("the replicas did not understand the request; check that they run with --machine events"),

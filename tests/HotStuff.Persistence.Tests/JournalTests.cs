@@ -27,6 +27,83 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task A_later_recovery_in_the_same_system_does_not_let_a_stale_actor_write()
+    {
+        await using var app = new App(_chain);
+        var stale = await app.RecoverAsync("a");
+        await (await app.RecoverAsync("a")).PersistAsync("first");
+        var current = await app.RecoverAsync("a");
+        foreach (var entity in (Entity[])[stale, current])
+            Assert.StartsWith("rejected", await entity.PersistAsync(Rejected));
+
+        Assert.StartsWith("failed: another actor", await stale.PersistAsync("stale"));
+        Assert.Equal("ok", await current.PersistAsync("second"));
+    }
+
+    [Fact]
+    public async Task An_actor_continues_from_a_snapshot_with_the_number_of_a_rejected_event()
+    {
+        await using var app = new App(_chain);
+        var entity = await app.RecoverAsync("a");
+        await entity.PersistAsync("first");
+        await entity.PersistAsync(Rejected);
+        await entity.RunAsync(actor => actor.SaveSnapshot("state"));
+
+        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync("second"));
+        Assert.Equal(["second"], (await app.RecoverAsync("a")).Events);
+    }
+
+    [Fact]
+    public async Task An_actor_cannot_write_after_a_restore_has_lost_its_events()
+    {
+        await using var app = new App(_chain);
+        var (entity, restored) = (await app.RecoverAsync("a"), new InMemoryClient(new EventStore()));
+        await entity.PersistAsync("kept");
+        await restored.SubmitAsync(_chain.Requests.Single(request => request.Operation == EventOperation.Append).Bytes);
+        await entity.PersistAsync("lost");
+        _chain.Chain = restored;
+
+        Assert.StartsWith("failed", await entity.PersistAsync("depends on the lost event"));
+    }
+
+    [Fact]
+    public async Task No_event_is_stored_after_a_failed_one_of_its_writer()
+    {
+        await using var app = new App(_chain);
+        Assert.IsType<WriteMessagesSuccessful>(await WriteAsync(app, Event(1)));
+        _chain.Before = _ => throw new HotStuffClientException(ClientFailure.CommandTooLarge, "a new epoch");
+        Assert.IsType<WriteMessagesFailed>(await WriteAsync(app, Event(2)));
+        _chain.Before = _ => Task.CompletedTask;
+
+        Assert.IsType<WriteMessagesFailed>(await WriteAsync(app, Event(3)));
+        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync("two", "three"));
+        Assert.IsType<WriteMessagesFailed>(await WriteAsync(app, Event(4)));
+
+        static Persistent Event(long sequence) => new("event", sequence, "a", writerGuid: "writer");
+    }
+
+    [Fact]
+    public async Task A_writer_whose_id_is_copied_for_each_write_continues_after_a_rejection()
+    {
+        await using var app = new App(_chain);
+        await app.RecoverAsync("a");
+        foreach (var (index, payload) in ((object[])["one", "two", Rejected, "four"]).Index())
+            await WriteAsync(app, new Persistent(payload, index + 1, "a", writerGuid: new string('w', 9)));
+
+        Assert.Equal(["one", "two", "four"], (await app.RecoverAsync("a")).Events);
+    }
+
+    [Fact]
+    public async Task Unpaired_surrogates_in_names_are_refused()
+    {
+        await using var app = new App(_chain);
+
+        var failure = await Assert.ThrowsAnyAsync<ArgumentException>(() => app.RecoverAsync("a\ud800"));
+        Assert.Contains("D800", failure.Message);
+        Assert.StartsWith("rejected", await (await app.RecoverAsync("a")).PersistAsync(new Tagged("event", ["\ud800"])));
+    }
+
+    [Fact]
     public async Task Oversized_data_gets_an_error_with_the_limit_and_the_actor_continues()
     {
         await using var app = new App(_chain);
@@ -216,4 +293,7 @@ public sealed class JournalTests
         Assert.Equal(PersistenceHealthStatus.Unhealthy, await keyValue.HealthAsync());
         Assert.Contains(@"no\such.json", (await Assert.ThrowsAnyAsync<Exception>(() => host.RunAsync().Soon())).Message);
     }
+
+    private static Task<object> WriteAsync(App app, Persistent one) => Akka.Persistence.Persistence.Instance.Apply(app.System).JournalFor("")
+        .Ask<object>(asker => new WriteMessages([new AtomicWrite(one)], asker, 1), Eventually.Deadline, CancellationToken.None);
 }

@@ -12,7 +12,7 @@ internal sealed class EventLog(Space space)
     public EventStatus Append(string id, WireReader request, in CommandContext context)
     {
         var digest = SHA256.HashData(request.Rest.Span).AsMemory(0, 16);
-        var (writer, recovered) = (request.Text(EventLimits.WriterBytes), request.Number());
+        var (writer, after) = (request.Text(EventLimits.WriterBytes), request.Number());
         var blob = Blob.Read(request, EventLimits.WriteBytes);
         if (!request.IsComplete)
             return EventStatus.Malformed;
@@ -26,7 +26,7 @@ internal sealed class EventLog(Space space)
         if (Parse(blob.Uploaded > 0 ? uploads.Take(blob) : blob.Tail) is not { } events)
             return EventStatus.Malformed;
         // Rejected events leave gaps in the numbers, so a free number does not prove that the writer knows all earlier events.
-        if (events[0].Sequence <= head.Highest || (recovered != head.Highest && writer != head.Writer))
+        if (events[0].Sequence <= head.Highest || after != head.Highest)
             return EventStatus.Conflict;
         if (head.Highest == 0)
             Register(id, context.Height.Number);
@@ -43,7 +43,7 @@ internal sealed class EventLog(Space space)
         }
 
         Save(totals with { Offset = offset });
-        Save(id, new Head(events[^1].Sequence, head.Deleted, writer, digest));
+        Save(id, new Head(events[^1].Sequence, head.Deleted, digest));
         return EventStatus.Ok;
     }
 
@@ -157,7 +157,7 @@ internal sealed class EventLog(Space space)
     private Head HeadOf(string id)
     {
         var head = space.Read(EntryKind.Head, id);
-        return new Head(head.Number(), head.Number(), head.Text(), head.Bytes());
+        return new Head(head.Number(), head.Number(), head.Bytes());
     }
 
     private Totals ReadTotals()
@@ -167,12 +167,12 @@ internal sealed class EventLog(Space space)
     }
 
     private void Save(string id, Head head) => space.Put(
-        EntryKind.Head, id, 0, new WireWriter().Number(head.Highest).Number(head.Deleted).Text(head.Writer).Bytes(head.Digest.Span).Span);
+        EntryKind.Head, id, 0, new WireWriter().Number(head.Highest).Number(head.Deleted).Bytes(head.Digest.Span).Span);
 
     private void Save(Totals totals) =>
         space.Put(EntryKind.Totals, "", 0, new WireWriter().Number(totals.Offset).Number(totals.Ids).Number(totals.Deletions).Span);
 
-    private readonly record struct Head(long Highest, long Deleted, string Writer, ReadOnlyMemory<byte> Digest);
+    private readonly record struct Head(long Highest, long Deleted, ReadOnlyMemory<byte> Digest);
 
     private readonly record struct Totals(long Offset, long Ids, long Deletions);
 }

@@ -30,7 +30,7 @@ internal enum EventOperation
     /// <summary>Byte position. Returns the next bytes of the named upload.</summary>
     Download,
 
-    /// <summary>Writer, the highest number that it recovered, and a blob with number, tags and payload of each event.</summary>
+    /// <summary>Writer, the number of the preceding event, and a blob with number, tags and payload of each event.</summary>
     Append = 96,
 
     /// <summary>Highest sequence number. Returns whether more events are left to delete.</summary>

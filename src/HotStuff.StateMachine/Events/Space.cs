@@ -10,7 +10,7 @@ internal enum EntryKind
     Offset,   // offset: height, id, sequence number, tags
     Id,       // id number: height, id
     Totals,   // last offset, last id number, count of deletions
-    Head,     // id: highest and highest deleted sequence number, last writer, digest of its last command
+    Head,     // id: highest and highest deleted sequence number, digest of the last write
     Snapshot, // id, sequence number: SnapshotInfo
     Upload,   // upload: number of its Pending entry (0 once a snapshot owns it), bytes, parts
     Part,     // upload, byte position: bytes

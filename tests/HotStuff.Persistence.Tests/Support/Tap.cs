@@ -6,13 +6,15 @@ namespace HotStuff.Persistence.Tests;
 /// <summary>Records the requests to a chain, and lets a test delay or fail commands before or after they execute.</summary>
 internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
 {
+    public IHotStuffClient Chain { get; set; } = chain;
+
     public ConcurrentQueue<(EventOperation Operation, ReadOnlyMemory<byte> Bytes)> Requests { get; } = [];
 
     public Func<EventOperation, Task> Before { get; set; } = _ => Task.CompletedTask;
 
     public Func<EventOperation, Task> After { get; set; } = _ => Task.CompletedTask;
 
-    public ClientStatistics Statistics => chain.Statistics;
+    public ClientStatistics Statistics => Chain.Statistics;
 
     public int Count(EventOperation operation) => Requests.Count(request => request.Operation == operation);
 
@@ -21,7 +23,7 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
         var (operation, before, after) = ((EventOperation)command.Span[0], Before, After);
         Requests.Enqueue((operation, command));
         await before(operation);
-        var result = await chain.ReadAsync(command, CancellationToken.None);
+        var result = await Chain.ReadAsync(command, CancellationToken.None);
         await after(operation);
         return result;
     }
@@ -32,11 +34,11 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default)
     {
         Requests.Enqueue(((EventOperation)query.Span[0], query));
-        return chain.QueryAsync(query, atLeast, cancellationToken);
+        return Chain.QueryAsync(query, atLeast, cancellationToken);
     }
 
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        chain.StatusAsync(includeDigest, timeout, cancellationToken);
+        Chain.StatusAsync(includeDigest, timeout, cancellationToken);
 
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(ReadAsync(command, cancellationToken));
@@ -45,5 +47,5 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    public ValueTask DisposeAsync() => chain.DisposeAsync();
+    public ValueTask DisposeAsync() => Chain.DisposeAsync();
 }
