@@ -247,7 +247,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     private static StoreException Diverged(Height height) => new(
         $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
-        + "or its state machine is not deterministic (hotstuff rehearse finds the command); "
+        + "it runs another state machine than the others, or its state machine is not deterministic (hotstuff rehearse finds the command); "
         + "remove its data directory and start it again, and it fetches the right state");
 
     /// <summary>
