@@ -96,6 +96,7 @@ internal sealed class PersistenceComparison
         for (var round = 0; round < Rounds; round++)
         {
             await AddAsync("`Persist`, 200 actors: events/s", side => loads.ThroughputAsync(side.PersistAsync, PersistentApplication.Actors));
+            table.Add("200 commands in flight that change nothing: commands/s", await loads.ThroughputAsync(EmptyCommandAsync, 200));
             await AddAsync("recovery of 10,000 events: ms", side => loads.LatencyAsync(_ => side.RecoverAsync()));
             await AddAsync("one `Persist`: latency, ms", side => loads.LatencyAsync(side.PersistAsync));
             table.Add("one empty command (consensus alone): latency, ms", await loads.LatencyAsync(EmptyCommandAsync));
