@@ -58,7 +58,7 @@ internal sealed class GrantCommand : HostCommand
         var grant = ClientGrant.Create(
             genesis.ChainId, authority.PublicKey.Span, client, name, rights, scope, until, statement => authority.Sign(statement));
         GrantFile.Save(file, grant);
-        var where = scope.Length == 0 ? "" : $", where keys begin with {scope}";
+        var where = scope.Length == 0 ? "" : $", within the scope {scope}";
         Console.Out.WriteLine($"{file}: {name} may {string.Join(", ", names)} until the end of {arguments.GetValue(_until)} UTC{where}");
         if (!arguments.IsGiven(_rights))
             Console.Error.WriteLine("hotstuff: warning: without --rights, the grant includes administer, the right to revoke keys");
