@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using HotStuff.Crypto;
 
@@ -19,8 +20,12 @@ internal static class PortProbe
         .Select(one => $"port {one.Port} ({one.Use} of {replica}) is in use; stop what uses it")
         .FirstOrDefault();
 
+    /// <summary>Only reads the system's table. A probe that binds the port could take it just when a starting replica needs it.</summary>
+    public static bool HasListener(int port) =>
+        Array.Exists(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener => listener.Port == port);
+
     /// <summary>Probes loopback in the host's address family, since IPv6 has separate ports.</summary>
-    public static bool IsFree(int port, string host)
+    private static bool IsFree(int port, string host)
     {
         var loopback = host.Contains(':', StringComparison.Ordinal) ? IPAddress.IPv6Loopback : IPAddress.Loopback;
         using var socket = new Socket(loopback.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

@@ -48,7 +48,7 @@ internal static class Readiness
     {
         var port = settings.Port == 0 ? ports.Command : settings.Port;
         var polling = new Polling(bound, cancellationToken);
-        while (settings.Enabled && PortProbe.IsFree(port, settings.Host))
+        while (settings.Enabled && !PortProbe.HasListener(port))
             await polling.PauseAsync($"no operator commands on port {port}");
     }
 
