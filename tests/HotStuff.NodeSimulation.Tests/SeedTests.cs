@@ -72,6 +72,12 @@ public sealed class SeedTests
         }
     }
 
+    /// <summary>In this seed, two more epochs begin while a new observer fetches blocks, and then the chain is idle.</summary>
+    [Fact]
+    [Trait("Run", "long")]
+    public void A_node_that_is_offered_a_checkpoint_of_an_unknown_epoch_catches_up() =>
+        Assert.Null(NodeWorld.Run(1232, new NodeSpec()).Violation);
+
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]

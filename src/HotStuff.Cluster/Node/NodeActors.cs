@@ -288,6 +288,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Chain = genesis.ChainId,
             Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
             VerifierOf = _epochs.Known.VerifierOf,
+            LatestEpoch = () => _epochs.Known.Chain.Latest.Epoch,
             LimitsIn = _epochs.Known.LimitsIn,
             Store = _store,
             Backend = _backend,

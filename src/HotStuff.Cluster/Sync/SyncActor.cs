@@ -84,11 +84,22 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                     _server.Tell(new BlockServerActor.Serve((TokenMessage)message, asker));
                 break;
             case TokenMessage frame when SyncFrames.Read(frame) is SyncResponse response:
+                AskForUnknownEpochs(frame.From, response);
                 Handle(new SyncInput.Received(frame.From, response));
                 break;
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    /// <summary>Verifying a checkpoint takes its epoch, which no other message of an idle chain would reveal.</summary>
+    private void AskForUnknownEpochs(ReplicaId peer, SyncResponse response)
+    {
+        if (response is SyncResponse.Blocks { Checkpoint: { } offered } && _setup.LatestEpoch?.Invoke() is { } latest
+            && offered.Value.Statement.Epoch > latest && _peers.Find(peer) is { } link)
+        {
+            link.Target.Tell(WireEncoder.Encode(new Inquiry(_setup.Self, 0) { InEpoch = latest }, link.Own), ActorRefs.NoSender);
         }
     }
 

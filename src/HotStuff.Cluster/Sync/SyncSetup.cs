@@ -19,6 +19,9 @@ internal sealed record SyncSetup
     /// <summary>Finds the verifier of any known epoch; returns null for others.</summary>
     public required Func<Epoch, MessageVerifier?> VerifierOf { get; init; }
 
+    /// <summary>The latest known epoch; null if the replica does not follow epochs.</summary>
+    public Func<Epoch>? LatestEpoch { get; init; }
+
     public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 
     public required IReplicaStore Store { get; init; }
