@@ -104,7 +104,8 @@ internal sealed class ChainJournal : AsyncWriteJournal
                 ? (tagged.Payload, tagged.Tags.Select(tag => StoreClient.Checked(tag, "a tag")).Order(StringComparer.Ordinal).ToArray())
                 : (one.Payload, []);
             StoreClient.RequireAtMost(EventLimits.TagsPerEvent, tags.Length, "an event", "tags");
-            append.Events.Number(one.SequenceNr).Tags(tags).Bytes(_payloads.Write(payload, one.Manifest).Span);
+            var minBytes = EventLimits.MinPayloadBytes(_store.Space, append.Id, writer, tags.Length);
+            append.Events.Number(one.SequenceNr).Tags(tags).Bytes(_payloads.Write(payload, one.Manifest, minBytes).Span);
             append.Entries += 1 + tags.Length;
         }
 

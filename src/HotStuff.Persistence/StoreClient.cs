@@ -21,7 +21,6 @@ internal sealed class StoreClient : IExtension
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Config _settings;
-    private readonly string _space;
 
     // Lazy, so that invalid settings fail each request with the reason. If a plugin's constructor throws, its callers only time out.
     private readonly Lazy<IHotStuffClient> _client;
@@ -30,7 +29,7 @@ internal sealed class StoreClient : IExtension
     {
         var setup = system.Settings.Setup.Get<HotStuffClientSetup>().GetOrElse(null!);
         _settings = system.Settings.Config;
-        _space = Setting("space") ?? system.Name;
+        Space = Setting("space") ?? system.Name;
         _client = new(() => setup?.Client ?? Connect());
         LeaseClock = setup?.LeaseClock ?? TimeProvider.System;
         Follower = new Follower(this);
@@ -40,6 +39,8 @@ internal sealed class StoreClient : IExtension
     }
 
     public IHotStuffClient Client => _client.Value;
+
+    public string Space { get; }
 
     public Follower Follower { get; }
 
@@ -98,7 +99,7 @@ internal sealed class StoreClient : IExtension
     public void Validate() => _ = (Client, Request(EventOperation.End, ""));
 
     public WireWriter Request(EventOperation operation, string name) => new WireWriter().Number((long)operation)
-        .Text(Checked(_space, "the name of the space", EventLimits.SpaceBytes))
+        .Text(Checked(Space, "the name of the space", EventLimits.SpaceBytes))
         .Text(Checked(name, "the persistence id"));
 
     // ReadAsync resubmits a command whose result was lost, which is safe for idempotent commands too.

@@ -90,6 +90,24 @@ public sealed class EventStoreTests
         byte[] Download(string name) => Query(store, Request(EventOperation.Download, name).Number(0).Span)[1..];
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public void The_shortest_write_that_is_accepted_stores_at_most_ten_times_its_length(int tagCount)
+    {
+        var (store, state) = (new EventStore(), new ArrayBufferWriter<byte>());
+        string[] tags = [.. Enumerable.Range(0, tagCount).Select(tag => $"{(char)tag}")];
+
+        var accepted = Enumerable.Range(0, 500).Select(step => Append(10 * step)).First(write => Apply(store, write.Span, 1) == EventStatus.Ok);
+
+        store.Snapshot(state);
+        Assert.InRange(state.WrittenCount, 1, 10 * accepted.Length);
+
+        WireWriter Append(int payloadBytes) => Request(EventOperation.Append, new string('i', 512), new string('s', 192))
+            .Text(new string('w', 64)).Number(0).Text("").Number(0)
+            .Bytes(Enumerable.Range(1, 100).Aggregate(new WireWriter(), (to, i) => to.Number(i).Tags(tags).Bytes(new byte[payloadBytes])).Span);
+    }
+
     [Fact]
     public void A_replica_that_is_ahead_responds_alike_and_one_that_is_behind_says_so()
     {
@@ -102,7 +120,8 @@ public sealed class EventStoreTests
 
         byte[] ReadAfterAppend(int height)
         {
-            var append = Request(EventOperation.Append, $"{height}").Text("writer").Number(0).Text("").Number(0).Bytes([1, 0, 0]);
+            var events = new WireWriter().Number(1).Tags([]).Bytes(new byte[100]);
+            var append = Request(EventOperation.Append, $"{height}").Text("writer").Number(0).Text("").Number(0).Bytes(events.Span);
             Assert.Equal(EventStatus.Ok, Apply(store, append.Span, height));
             return [.. Query(store, page.Span), .. Query(store, growth.Span)];
         }

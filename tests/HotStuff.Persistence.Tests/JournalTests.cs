@@ -150,6 +150,17 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task A_write_with_the_most_entries_and_the_longest_names_fits_although_its_events_are_padded()
+    {
+        await using var app = new App(_chain, $"akka.persistence.hotstuff.space = {new string('s', 192)}");
+        var id = new string('ä', 256);
+        object[] events = [new Tagged("x", Enumerable.Range(0, 100).Select(tag => $"{tag}")), .. Enumerable.Repeat("x", 19_899)];
+
+        Assert.Equal("ok", await (await app.RecoverAsync(id)).PersistAsync(events));
+        Assert.Equal(Enumerable.Repeat("x", events.Length), (await app.RecoverAsync(id)).Events);
+    }
+
+    [Fact]
     public async Task Commands_whose_results_time_out_are_repeated_and_take_effect_once()
     {
         await using var app = new App(_chain);

@@ -25,6 +25,8 @@ internal sealed class EventLog(Space space)
         // A failed write uses up its upload too. Otherwise short commands could make the replicas parse it again and again.
         if (Parse(blob.Uploaded > 0 ? uploads.Take(blob) : blob.Tail) is not { } events)
             return EventStatus.Malformed;
+        if (events.Exists(one => one.Payload.Length < EventLimits.MinPayloadBytes(space.Name, id, writer, one.Tags.Length)))
+            return EventStatus.Malformed;
         // Rejected events leave gaps in the numbers, so a free number does not prove that the writer knows all earlier events.
         if (events[0].Sequence <= head.Highest || after != head.Highest)
             return EventStatus.Conflict;

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace HotStuff.StateMachine.Events;
 
 // This file and Wire.cs are also compiled into HotStuff.Persistence.
@@ -97,6 +99,19 @@ internal static class EventLimits
     public const int PageBytes = 256 * 1024;
     public const int Rewind = 10_000;
     public const long LeaseTicks = TimeSpan.TicksPerDay;
+
+    // The numbers and lengths in an entry's key and value.
+    private const int EntryBytes = 32;
+
+    /// <summary>
+    /// An eighth of what is stored beside an event's payload. A write has each name once, but every entry repeats it, so without this
+    /// minimum a write of empty events would store hundreds of times its length.
+    /// </summary>
+    public static int MinPayloadBytes(string space, string id, string writer, int tags)
+    {
+        var utf8 = Encoding.UTF8;
+        return (((2 + tags) * (EntryBytes + utf8.GetByteCount(space))) + (2 * utf8.GetByteCount(id)) + utf8.GetByteCount(writer)) / 8;
+    }
 }
 
 /// <summary>A stored event. Its key has the id and the sequence number.</summary>

@@ -21,6 +21,8 @@ internal enum EntryKind
 /// <summary>The entries of one application. A key consists of the space, a kind, a name and a number.</summary>
 internal sealed class Space(CommandStore state, string space)
 {
+    public string Name => space;
+
     /// <summary>All fields of an absent entry read as zero or empty.</summary>
     public WireReader Read(EntryKind kind, string name = "", long number = 0) => new(state.Find(Key(kind, name, number)));
 
