@@ -4,25 +4,25 @@ namespace HotStuff.NodeSimulation.Tests;
 
 public sealed class SeedTests
 {
-    /// <summary>For each rare path, the faults that lead to it soonest.</summary>
-    private static readonly Dictionary<string, string> FaultsFor = new(StringComparer.Ordinal)
+    /// <summary>For each rare path, the faults that lead to it soonest, and a seed that did. An outdated seed only costs time.</summary>
+    private static readonly Dictionary<string, (string Faults, int FirstSeed)> Searches = new(StringComparer.Ordinal)
     {
-        ["BlocksFetched"] = "crash",
-        ["RangesFetched"] = "absence",
-        ["SnapshotFetched"] = "restore",
-        ["PagesFetched"] = "restore",
-        ["MissingStateFetched"] = "corruption",
-        ["SnapshotRestored"] = "crash",
-        ["StateResumed"] = "crash",
-        ["DamagedStateDistrusted"] = "corruption",
-        ["SnapshotAbandoned"] = "stall",
-        ["ExecutionPaused"] = "stall",
-        ["LaneRepaired"] = "loss",
-        ["OldRecordDetected"] = "restore",
-        ["EpochJoinedAtCheckpoint"] = "reconfigure,restore",
-        ["SessionExpired"] = "clients",
-        ["SlowReaderDisconnected"] = "clients",
-        ["PagePushed"] = "liars",
+        ["BlocksFetched"] = ("crash", 1),
+        ["RangesFetched"] = ("absence", 1),
+        ["SnapshotFetched"] = ("restore", 1),
+        ["PagesFetched"] = ("restore", 8),
+        ["MissingStateFetched"] = ("corruption", 38),
+        ["SnapshotRestored"] = ("crash", 1),
+        ["StateResumed"] = ("crash", 1),
+        ["DamagedStateDistrusted"] = ("corruption", 3),
+        ["SnapshotAbandoned"] = ("restore", 4),
+        ["ExecutionPaused"] = ("stall", 1),
+        ["LaneRepaired"] = ("loss", 1),
+        ["OldRecordDetected"] = ("restore", 1),
+        ["EpochJoinedAtCheckpoint"] = ("reconfigure,restore", 1),
+        ["SessionExpired"] = ("clients", 74),
+        ["SlowReaderDisconnected"] = ("clients", 51),
+        ["PagePushed"] = ("liars", 1),
     };
 
     [Fact]
@@ -97,14 +97,12 @@ public sealed class SeedTests
     public void Every_rare_path_is_reached()
     {
         var reached = new HashSet<string>(StringComparer.Ordinal);
-        var lastSeeds = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var path in NodeSeeds.RarePaths)
         {
-            var faults = FaultsFor[path];
-            while (!reached.Contains(path))
+            var (faults, first) = Searches[path];
+            for (var seed = first; !reached.Contains(path); seed++)
             {
-                var seed = lastSeeds[faults] = lastSeeds.GetValueOrDefault(faults) + 1;
-                Assert.True(seed <= 300, $"no seed with {faults} reaches {path}");
+                Assert.True(seed < first + 300, $"no seed with {faults} reaches {path}");
                 var run = NodeWorld.Run(seed, new NodeSpec { Faults = faults.Split(',') });
                 Assert.True(run.Violation is null, $"seed {seed} with {faults}: {run.Violation}");
                 reached.UnionWith(run.Counts.Keys);

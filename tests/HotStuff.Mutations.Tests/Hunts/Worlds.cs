@@ -19,7 +19,7 @@ internal static class Worlds
     public static IReadOnlyDictionary<string, IEnumerable<WorldPlan>> Searches { get; } =
         new Dictionary<string, IEnumerable<WorldPlan>>(StringComparer.Ordinal)
         {
-            ["worlds of lying peers"] = DefaultWith(fault => fault is Fault.Byzantine, fault => fault is Fault.Pruning),
+            ["worlds of lying peers"] = DefaultWith(fault => fault is Fault.Byzantine, fault => fault is Fault.Pruning).StartingAt(545),
             ["worlds of clients that sign again"] =
                 DefaultWith(fault => fault is Fault.HostileClient { Tactics: [ClientTactic.SignAgain] }),
             ["worlds of conflicting batches"] =
@@ -27,11 +27,11 @@ internal static class Worlds
             ["worlds of improvisers"] = DefaultWith(
                 fault => fault is Fault.Byzantine { Behaviour: Improviser.Name },
                 fault => fault is Fault.HostileClient,
-                fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }),
+                fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }).StartingAt(3773),
             ["worlds of wrong clocks"] =
                 FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
             ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
-            ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
+            ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine).StartingAt(848),
             // The model has no steps for a salvage or a restored disk.
             ["worlds of epochs"] = With(
                 new WorldSpec { Faults = [.. OfVoting.Except(["salvage", "restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),
@@ -63,6 +63,10 @@ internal static class Worlds
 
     private static IEnumerable<WorldPlan> FastWith(params Func<Fault, bool>[] faults) =>
         With(new WorldSpec { Protocol = "fast", Faults = OfVoting }, faults).Take(SearchedSeeds);
+
+    /// <summary>Begins with a seed that has found the mutant. The earlier seeds come last, so an outdated one only costs time.</summary>
+    private static IEnumerable<WorldPlan> StartingAt(this IEnumerable<WorldPlan> plans, ulong seed) =>
+        plans.SkipWhile(plan => plan.Seed < seed).Concat(plans.TakeWhile(plan => plan.Seed < seed));
 
     private static void Hunt(IEnumerable<WorldPlan> plans)
     {
