@@ -72,17 +72,12 @@ public sealed class SeedTests
         }
     }
 
-    /// <summary>In this seed, two more epochs begin while a new observer fetches blocks, and then the chain is idle.</summary>
-    [Fact]
+    [Theory]
+    [InlineData(1232)] // Two more epochs begin while a new observer fetches blocks, and then the chain is idle.
+    [InlineData(5211)] // The operators ask during a blackout, when only the liar is back.
+    [InlineData(6204)] // Peer messages pile up in a mailbox.
     [Trait("Run", "long")]
-    public void A_node_that_is_offered_a_checkpoint_of_an_unknown_epoch_catches_up() =>
-        Assert.Null(NodeWorld.Run(1232, new NodeSpec()).Violation);
-
-    /// <summary>In this seed, the operators ask during a blackout, when only the liar is back.</summary>
-    [Fact]
-    [Trait("Run", "long")]
-    public void Operators_who_reach_only_a_liar_wait_and_change_the_epoch_later() =>
-        Assert.Null(NodeWorld.Run(5211, new NodeSpec()).Violation);
+    public void Seeds_that_once_failed_hold(int seed) => Assert.Null(NodeWorld.Run(seed, new NodeSpec()).Violation);
 
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]

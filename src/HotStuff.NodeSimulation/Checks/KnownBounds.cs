@@ -22,6 +22,8 @@ internal static class KnownBounds
                 settings.Bounds.MempoolCommands,
                 ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
             ),
+            (settings.Consensus.MailboxPeerMessages, ["Backlog._entries"]),
+            (settings.Consensus.MailboxClientMessages, ["Queue._clients"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
