@@ -124,7 +124,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
 
     private sealed class Sender
     {
-        public FairQueue<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new();
+        public FairQueue<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new(place => place.Value is null);
 
         /// <summary>Small batches that count as a signature, oldest first, with the parts that they take afterwards.</summary>
         public Queue<(GatewayBatch Batch, int Parts, long Since)> Verifying { get; } = [];

@@ -19,7 +19,7 @@ internal sealed class ExecutionScheduler(int replicas, TimeProvider time, Action
     private static readonly TimeSpan MaxCounted = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan _maxWork = MaxWorkInAll / replicas;
-    private readonly FairQueue<ClientId, Ticket> _waiting = new();
+    private readonly FairQueue<ClientId, Ticket> _waiting = new(ticket => ticket.IsOver);
     private readonly LinkedList<Submitted> _counted = [];
     private readonly Dictionary<ClientId, TimeSpan> _workOf = [];
     private TimeSpan _work;

@@ -4,9 +4,15 @@ namespace HotStuff.Cluster.Clients;
 /// Serves the client with the least cost so far (start-time fair queueing). A new client starts at the virtual time, so it has neither debt
 /// nor credit. Each client's items stay in order.
 /// </summary>
-internal sealed class FairQueue<TClient, TItem>
+/// <param name="isAbandoned">
+/// Identifies items that no longer count against the caller's limits. They are purged whenever the queue has doubled, so that they cannot
+/// pile up while nothing is served. Until then, <see cref="Next"/> still returns them.
+/// </param>
+internal sealed class FairQueue<TClient, TItem>(Func<TItem, bool>? isAbandoned = null)
     where TClient : notnull
 {
+    private const int MinCountToPurge = 1024;
+
     // An idle client is remembered until the other clients' accumulated cost reaches its own.
     private readonly Dictionary<TClient, Queue<TItem>> _items = [];
     private readonly PriorityQueue<TClient, (double Cost, long Number)> _clients = new();
@@ -14,6 +20,7 @@ internal sealed class FairQueue<TClient, TItem>
     private double _servedAt;
     private int _backlogged;
     private long _number;
+    private int _purgeAt = MinCountToPurge;
 
     public int Count { get; private set; }
 
@@ -21,6 +28,8 @@ internal sealed class FairQueue<TClient, TItem>
 
     public void Add(TClient client, TItem item)
     {
+        if (Count >= _purgeAt && isAbandoned is not null)
+            Purge(isAbandoned);
         if (!_items.TryGetValue(client, out var items))
         {
             _items.Add(client, items = new Queue<TItem>());
@@ -60,6 +69,24 @@ internal sealed class FairQueue<TClient, TItem>
         Enqueue(client, _servedAt + cost.TotalSeconds);
         // Serving a new client must advance the virtual time too. Otherwise a stream of new clients would starve all others.
         _virtualTime += cost.TotalSeconds / (_backlogged + 1);
+    }
+
+    private void Purge(Func<TItem, bool> shouldGo)
+    {
+        var clients = _clients.UnorderedItems.ToList();
+        _clients.Clear();
+        foreach (var (client, rank) in clients)
+        {
+            var items = _items[client] = new Queue<TItem>(_items[client].Where(item => !shouldGo(item)));
+            if (items.Count > 0 || rank.Cost > _virtualTime)
+                _clients.Enqueue(client, rank);
+            else
+                _items.Remove(client);
+        }
+
+        Count = _items.Values.Sum(items => items.Count);
+        _backlogged = _items.Values.Count(items => items.Count > 0);
+        _purgeAt = Math.Max(MinCountToPurge, 2 * Count);
     }
 
     // Ties go to the client that has waited longest.

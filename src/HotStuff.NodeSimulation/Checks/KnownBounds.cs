@@ -27,7 +27,9 @@ internal static class KnownBounds
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
-            (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending"]),
+            (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending", "ExecutionScheduler._counted"]),
+            // Abandoned batches stay until the queue has doubled.
+            (Math.Max(1024, 2 * settings.Gateway.MaxPendingCommands), ["FairQueue._items"]),
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
             (32_768, ["DigestCache._young", "DigestCache._old"]),
             (128, ["ClientKeys._young", "ClientKeys._old"]),

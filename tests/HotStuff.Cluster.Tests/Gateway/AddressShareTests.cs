@@ -153,6 +153,36 @@ public sealed class AddressShareTests
         Assert.Equal([true, false], _ordered.Select(arrived => arrived.IsRetry));
     }
 
+    /// <summary>With two addresses, batches wait for the share of their address. With one, they wait for execution time.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Abandoned_batches_do_not_fill_the_queues_while_the_chain_is_stalled(bool hasTwoAddresses)
+    {
+        var expensive = new ExecutionScheduler.Client();
+        expensive.Measure(1, TimeSpan.FromSeconds(1));
+        List<GatewayBatch> kept =
+            [Submit(hasTwoAddresses ? Honest : Hostile), .. Enumerable.Range(0, 20).Select(_ => Submit(Hostile, expensive))];
+
+        var entries = Enumerable.Range(0, 10_000).Select(_ =>
+        {
+            var batch = Submit(Hostile, expensive);
+            _scheduler.End(batch);
+            _time.Advance(TimeSpan.FromMicroseconds(400));
+            return new WeakReference(hasTwoAddresses ? batch.Place : batch.Ticket);
+        }).ToList();
+
+        GC.Collect();
+        Assert.InRange(entries.Count(entry => entry.IsAlive), 0, 1100);
+        foreach (var batch in kept)
+        {
+            _scheduler.End(batch);
+            _scheduler.SubmitWaiting();
+        }
+
+        Assert.Equal(kept.Select(batch => batch.Segment), _ordered.SelectMany(arrived => arrived.Segments));
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WeakReference SubmitAndAbandon()
     {
