@@ -1,4 +1,5 @@
 using System.Globalization;
+using HotStuff.Simulation;
 
 namespace HotStuff.NodeSimulation.Tests;
 
@@ -35,6 +36,13 @@ public sealed class SeedTests
         Assert.Equal(plain.Fingerprint, traced.Fingerprint);
         Assert.Equal(plain.Counts, traced.Counts);
     }
+
+    [Theory]
+    [InlineData("hotstuff2", 7, 2)]
+    [InlineData("fast", 7, 1)]
+    [InlineData("fast", 9, 2)]
+    public void As_many_replicas_are_faulty_as_the_variant_tolerates(string protocol, int replicas, int faulty) =>
+        Assert.Equal(faulty, NodePlan.Draw(new Dice(1), new NodeSpec { Protocol = protocol, Replicas = replicas }).Victims.Length);
 
     /// <summary>Some of these seeds replace the only replica after it has got new keys. No seed may choose a variant that needs four.</summary>
     [Fact]
@@ -76,6 +84,7 @@ public sealed class SeedTests
     [InlineData(1232)] // Two more epochs begin while a new observer fetches blocks, and then the chain is idle.
     [InlineData(5211)] // The operators ask during a blackout, when only the liar is back.
     [InlineData(6204)] // Peer messages pile up in a mailbox.
+    [InlineData(9849)] // Batches pile up in a gateway while no quorum is up.
     [Trait("Run", "long")]
     public void Seeds_that_once_failed_hold(int seed) => Assert.Null(NodeWorld.Run(seed, new NodeSpec()).Violation);
 

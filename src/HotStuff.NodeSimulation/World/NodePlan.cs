@@ -75,9 +75,10 @@ internal sealed record NodePlan
         // A user's commands and results have the sizes that the default limits allow.
         if (spec.Service is null)
             limits = limits with { MaxBlockBytes = dice.Pick([8192, 65536]), MaxCommandBytes = 4096, ClientWindow = dice.Pick([16, 256]) };
+        var protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, spec.Replicas))]);
         return new NodePlan
         {
-            Protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, spec.Replicas))]),
+            Protocol = protocol,
             Replicas = spec.Replicas,
             Limits = limits with { PagedCheckpoints = isSigned && !isPlain && dice.Chance(500) },
             IsTyped = isTyped,
@@ -91,7 +92,7 @@ internal sealed record NodePlan
             Window = dice.Pick([4096, 65536, 1 << 20]),
             Clients = dice.Between(2, 3),
             Think = healed / dice.Pick([3, 5, 8]),
-            Victims = [.. dice.Some((spec.Replicas - 1) / 3, spec.Replicas)],
+            Victims = [.. dice.Some(Committee.Of(protocol, spec.Replicas).MaxFaulty, spec.Replicas)],
             IsWatched = dice.Chance(200),
             Healed = healed,
             Faults = faults,
