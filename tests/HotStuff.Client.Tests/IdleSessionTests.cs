@@ -1,3 +1,4 @@
+using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -115,6 +116,28 @@ public sealed class IdleSessionTests
         await many;
         Assert.Equal(ClientFailure.TimedOut, (await Assert.ThrowsAsync<HotStuffClientException>(() => one)).Reason);
         Assert.All(sink.Outcomes, outcome => Assert.Equal(ClientFailure.TimedOut, outcome.Failure));
+    }
+
+    [Fact]
+    public async Task A_session_that_a_salvage_begins_during_the_renewal_of_an_idle_one_is_kept()
+    {
+        await using var cluster = await StartAsync();
+        await using var connection = new ClusterConnection(new ClientOptions { Genesis = cluster.Genesis, TimeProvider = _time });
+        await connection.BeginAsync(CancellationToken.None).Soon();
+        cluster.Replicas.ForEach(replica => (replica.SaysStatus, replica.Replies) = (false, false));
+        Pass(cluster);
+        var inFlight = connection.Commands.SubmitAsync(Command, CancellationToken.None).AsTask();
+        var idleRenewal = connection.Commands.Begun;
+
+        connection.Commands.RenewSession();
+        var session = connection.Commands.Client;
+        await Eventually.Holds(() =>
+        {
+            _time.Advance(Minute);
+            return idleRenewal.IsCompleted && inFlight.IsCompleted;
+        });
+
+        Assert.Equal(session, connection.Commands.Client);
     }
 
     private static Task<FakeCluster> StartAsync() =>

@@ -67,6 +67,7 @@ internal sealed class SessionLifecycle(
 
     private async Task RenewAfterIdleAsync()
     {
+        var idle = batcher.Identity;
         try
         {
             await queries.AskHeightsAsync(TakeHeights);
@@ -76,25 +77,29 @@ internal sealed class SessionLifecycle(
             // Too few replicas are reachable. Waiting commands are sent later, or time out.
         }
 
-        var begun = Task.CompletedTask;
+        Task begun;
         lock (gate)
         {
             if (admission.ClosedBy is not null)
                 return;
-            admission.IsPaused = false;
-            _usedAt = _time.GetTimestamp();
-            // If the chain has not advanced, the session cannot have been evicted.
-            if (heights.Known != window.Executed)
-            {
-                BeginNext();
-                begun = Begun;
-            }
-
-            admission.Admit();
-            batcher.Flush();
+            // A salvage may have begun another session meanwhile. It must stay, because it can have commands in flight.
+            begun = batcher.Identity == idle ? ResumeAfterIdle() : Begun;
         }
 
         await begun;
+    }
+
+    private Task ResumeAfterIdle()
+    {
+        admission.IsPaused = false;
+        _usedAt = _time.GetTimestamp();
+        // If the chain has not advanced, the session cannot have been evicted.
+        var mayBeEvicted = heights.Known != window.Executed;
+        if (mayBeEvicted)
+            BeginNext();
+        admission.Admit();
+        batcher.Flush();
+        return mayBeEvicted ? Begun : Task.CompletedTask;
     }
 
     /// <summary>Records reported heights; true if they suffice.</summary>
