@@ -218,6 +218,9 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         if (snapshot.Manifest.Digest != certificate.Statement.Snapshot)
             throw Diverged(certificate.Height);
+        // If a power loss kept the certificate but not the commit, the next start would skip to the snapshot and drop unarchived blocks.
+        if (_setup.Archive is not null)
+            _setup.Store.Flush();
         _setup.Store.Snapshots.Certify(certificate);
         _setup.Archive?.Certified(certificate);
         if (_last is { } before)
