@@ -81,12 +81,29 @@ public sealed class SeedTests
     }
 
     [Theory]
+    [InlineData(1014)] // The power fails just after a checkpoint, before its blocks are archived.
     [InlineData(1232)] // Two more epochs begin while a new observer fetches blocks, and then the chain is idle.
+    [InlineData(5205)] // A client learns of a salvage while it renews an idle session.
     [InlineData(5211)] // The operators ask during a blackout, when only the liar is back.
-    [InlineData(6204)] // Peer messages pile up in a mailbox.
     [InlineData(9849)] // Batches pile up in a gateway while no quorum is up.
     [Trait("Run", "long")]
     public void Seeds_that_once_failed_hold(int seed) => Assert.Null(NodeWorld.Run(seed, new NodeSpec()).Violation);
+
+    [Fact]
+    [Trait("Run", "long")]
+    public void An_event_store_with_archives_is_audited_before_and_after_a_disaster()
+    {
+        var spec = new NodeSpec { Faults = ["disaster", "blackout"] };
+        var seed = Enumerable.Range(1, 10_000)
+            .First(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is { IsEventStore: true, HasArchives: true });
+
+        var run = NodeWorld.Run(seed, spec, isTraced: true);
+
+        Assert.Null(run.Violation);
+        Assert.Equal(2, run.Counts["audits"]);
+        Assert.True(run.Counts["journal events"] > 0);
+        Assert.Equal(run.Trace, NodeWorld.Run(seed, spec, isTraced: true).Trace);
+    }
 
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]

@@ -238,9 +238,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private Archiver? StartArchive()
     {
-        if (settings.ArchiveDirectory is not { } directory)
+        var archiver = opened.Environment.OpenArchive(settings, genesis, _store, _epochs.Known, text => _system.Log.Warning("{0}", text));
+        if (archiver is null)
             return null;
-        var archiver = new Archiver(directory, genesis, _store, _epochs.Known, text => _system.Log.Warning("{0}", text));
         StartWatched("archive", ActorProps.Of(() => new ArchiveActor(archiver)).WithDispatcher(ConsensusSystem.WriterDispatcher));
         return archiver;
     }

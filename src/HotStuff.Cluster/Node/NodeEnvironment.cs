@@ -43,6 +43,11 @@ internal class NodeEnvironment(HostRuntime runtime)
             ServesCommands = settings.State.IsOnDisk,
         };
 
+    /// <summary>Null if the node keeps no archive.</summary>
+    public virtual Archiver? OpenArchive(
+        NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs, Action<string> warn) =>
+        settings.ArchiveDirectory is { } directory ? new Archiver(directory, genesis, blocks, epochs, warn) : null;
+
     /// <summary>Starts the consensus system, which listens for peers on return.</summary>
     public virtual ActorSystem StartSystem(Config config, ActorSystemSetup setup) => ActorSystem.Create(
         ConsensusSystem.Name,

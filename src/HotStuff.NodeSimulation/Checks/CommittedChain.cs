@@ -13,7 +13,7 @@ internal sealed class CommittedChain(NodeWorld world)
     public Height Height { get; private set; }
 
     /// <summary>The height of the last block with commands.</summary>
-    private Height LastCommands { get; set; }
+    public Height LastCommands { get; private set; }
 
     public Block? Find(Height height) => _blocks.GetValueOrDefault(height);
 

@@ -37,11 +37,17 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public required Action<LogEvent> Logged { get; init; }
 
+    public required Func<IReplicaStore, KnownEpochs, Action<string>, Archiver?> Archive { get; init; }
+
     public override NextEpoch? LoadNextEpoch(NodeSettings settings) => Joins;
 
     public override IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => store;
 
     public override IStateDisk OpenStateDisk(NodeSettings settings) => new DriveStateDisk(drive, process);
+
+    public override Archiver? OpenArchive(
+        NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs, Action<string> warn) =>
+        Archive(blocks, epochs, warn);
 
     public override ActorSystem StartSystem(Config config, ActorSystemSetup setup)
     {

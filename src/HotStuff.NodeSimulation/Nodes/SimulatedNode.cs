@@ -73,6 +73,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         Node = null;
         if (losesPower)
             Drive.LosePower(machine.Dice);
+        world.Archives?.Close(this, losesPower);
         _outages++;
         return () =>
         {
@@ -114,7 +115,12 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             Committed = block => world.Chain.Committed(this, block),
             Accused = evidence => world.Chain.Accused(this, evidence),
         };
-        var environment = new SimulatedEnvironment(process, Drive, store) { Joins = Joins, Logged = entry => OnLog(process, entry) };
+        var environment = new SimulatedEnvironment(process, Drive, store)
+        {
+            Joins = Joins,
+            Logged = entry => OnLog(process, entry),
+            Archive = (opened, epochs, warn) => world.Archives?.Open(this, opened, epochs, warn),
+        };
         var stateMachine = world.Workload.CreateMachine(Version);
         string? failure;
         try

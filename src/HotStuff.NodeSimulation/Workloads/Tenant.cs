@@ -6,7 +6,7 @@ namespace HotStuff.NodeSimulation;
 /// <summary>A client that may only read one scope, until an administrator revokes its key. It also tries what it may not do.</summary>
 internal sealed class Tenant(NodeWorld world, Workload workload)
 {
-    /// <summary>A key of the key-value store, and the name of the ledger's first account.</summary>
+    /// <summary>A key of the key-value store, the event store's space, and the name of the ledger's first account.</summary>
     public const string Scope = "key-a";
 
     private readonly SimulatedClient _client = workload.NewClient("tenant", own => world.Operator.Grant(own, ClientRights.Read, Scope));

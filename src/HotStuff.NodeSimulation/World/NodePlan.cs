@@ -17,11 +17,16 @@ internal sealed record NodePlan
 
     public required ProtocolLimits Limits { get; init; }
 
-    /// <summary>Whether the state machine is a typed one, and not the key-value store.</summary>
+    /// <summary>Whether the state machine is a typed one, and not a built-in store.</summary>
     public required bool IsTyped { get; init; }
 
     /// <summary>Whether the state machine implements only <c>IStateMachine</c>, so that its state is in its own objects.</summary>
     public required bool IsPlain { get; init; }
+
+    public required bool IsEventStore { get; init; }
+
+    /// <summary>Whether every node keeps an archive, which is audited at the end.</summary>
+    public required bool HasArchives { get; init; }
 
     public required bool HasAuthorities { get; init; }
 
@@ -55,6 +60,9 @@ internal sealed record NodePlan
     public required TimeSpan Healed { get; init; }
 
     public required IReadOnlyList<PlannedFault> Faults { get; init; }
+
+    private string MachineName =>
+        IsTyped ? $"typed format {Limits.TypedFormat}" : IsPlain ? "plain" : IsEventStore ? "event store" : "key-value store";
 
     public static NodePlan Draw(Dice dice, NodeSpec spec)
     {
@@ -94,6 +102,8 @@ internal sealed record NodePlan
             Think = healed / dice.Pick([3, 5, 8]),
             Victims = [.. dice.Some(Committee.Of(protocol, spec.Replicas).MaxFaulty, spec.Replicas)],
             IsWatched = dice.Chance(200),
+            IsEventStore = !isTyped && !isPlain && isSigned && dice.Chance(250),
+            HasArchives = spec.Service is null && dice.Chance(60),
             Healed = healed,
             Faults = faults,
         };
@@ -112,7 +122,7 @@ internal sealed record NodePlan
     };
 
     public override string ToString() =>
-        $"{Replicas} replicas, {Protocol}, {(IsTyped ? $"typed format {Limits.TypedFormat}" : IsPlain ? "plain" : "key-value store")}, "
+        $"{Replicas} replicas, {Protocol}, {MachineName}, {(HasArchives ? "with" : "no")} archives, "
         + $"{(Limits.SignedCommands ? "signed" : "unsigned")} commands, {(HasAuthorities ? "with" : "no")} authorities, "
         + $"{(Limits.PagedCheckpoints ? "incremental" : "full")} snapshots every {Limits.SnapshotBlocks} blocks, "
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "

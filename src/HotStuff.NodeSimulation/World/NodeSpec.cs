@@ -14,7 +14,7 @@ internal sealed record NodeSpec
     /// <summary>The virtual time after the last fault by which a run must be over.</summary>
     public TimeSpan RecoveryBound { get; init; } = TimeSpan.FromSeconds(120);
 
-    /// <summary>A user's service; null lets the seed choose between the built-in ledger and the key-value store.</summary>
+    /// <summary>A user's service; null lets the seed choose the built-in ledger, the key-value store or the event store.</summary>
     public UserService? Service { get; init; }
 }
 
@@ -56,6 +56,7 @@ internal static class Checks
     public const string Rights = nameof(Rights);
     public const string ShownTruly = nameof(ShownTruly);
     public const string Restores = nameof(Restores);
+    public const string Auditable = nameof(Auditable);
     public const string OnlyObserves = nameof(OnlyObserves);
     public const string Bounded = nameof(Bounded);
     public const string Invariant = nameof(Invariant);

@@ -38,7 +38,9 @@ internal sealed class NodeWorld
         Chain = new CommittedChain(this);
         Workload = spec.Service is { } service ? new UserWorkload(this, service)
             : Plan.IsTyped ? new LedgerWorkload(this)
+            : Plan.IsEventStore ? new EventWorkload(this)
             : new KeyValueWorkload(this);
+        Archives = Plan.HasArchives ? new NodeArchives(this) : null;
     }
 
     public Agenda Agenda { get; } = new();
@@ -55,6 +57,8 @@ internal sealed class NodeWorld
 
     public Workload Workload { get; }
 
+    public NodeArchives? Archives { get; }
+
     public Genesis Genesis => Operator.Genesis;
 
     public IReadOnlyList<SimulatedNode> Nodes => _nodes;
@@ -69,7 +73,8 @@ internal sealed class NodeWorld
     public static NodeRun Run(long seed, NodeSpec spec, bool isTraced = false)
     {
         var world = new NodeWorld(seed, spec, isTraced);
-        world.RunToEnd();
+        using (world.Archives)
+            world.RunToEnd();
         world.Count("events", world.Agenda.Events);
         return new NodeRun(seed, world._violation, world._trace, world.Agenda.Fingerprint, world.Agenda.Now, world._counts);
     }
@@ -181,16 +186,20 @@ internal sealed class NodeWorld
         Workload.Verify();
         if (Plan.IsWatched && !Operator.Epochs.Any(epoch => epoch.Limits.PagedCheckpoints))
             Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
+        await AuditAsync(judge);
         if (Plan.Faults.Any(fault => fault.Kind == NodeFaults.Disaster))
         {
             _waitingFor = "the chain to be restored";
             _deadline = Agenda.Now + _recoveryBound;
             await new Disaster(this).RunAsync(missing => WaitAsync(judge, missing));
+            await AuditAsync(judge);
         }
 
         Count("blocks", Chain.Height.Number);
         Count("epochs", Operator.Epochs.Count - 1);
     }
+
+    private Task AuditAsync(SimulatedProcess judge) => Archives?.AuditAsync(judge) ?? Task.CompletedTask;
 
     private void CheckBounds(SimulatedNode node)
     {
