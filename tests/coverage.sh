@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Reports the lines of node, client, state and typed code that seeds of whole nodes reach, without any other test.
-# Usage: tests/coverage.sh [SEEDS]. The default of 1,000 seeds takes a few minutes.
+# Usage: tests/coverage.sh [SEEDS]. The default of 1,000 seeds takes about 7 minutes on two cores.
 # LCOV_FILE names a file for the result of each line.
 set -euo pipefail
 cd "$(dirname "$0")/.."
