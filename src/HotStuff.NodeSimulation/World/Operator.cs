@@ -201,7 +201,7 @@ internal sealed class Operator
         while (await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound) is var status
             && status.Configuration.Epoch < epoch)
         {
-            // The commands for epochs refuse to go on for these two reasons, so one liar must not be able to give them. If at most f
+            // The commands for epochs refuse to continue for these two reasons, so one liar must not be able to give them. If at most f
             // replicas answer, all of them may lie, and refusing is right.
             var hasHonestAnswer = status.Replicas.Count(replica => replica is not null) >= status.Configuration.Committee.OneHonest;
             if (status.WhyNoEpoch is not null || (hasHonestAnswer && status.Height.Number > _world.Chain.Height.Number + MaxLead))
