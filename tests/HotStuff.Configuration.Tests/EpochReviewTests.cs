@@ -33,6 +33,32 @@ public sealed class EpochReviewTests
     }
 
     [Fact]
+    public void Each_field_of_a_salvage_is_shown_in_a_readable_term()
+    {
+        var variants = Variants(SomeSalvage, "").ToList();
+
+        Assert.Contains(variants, variant => variant.Path == ".From.Statement.View.Number");
+        Assert.All(variants, variant => Assert.True(
+            Readable((Salvage)variant.Value).Except(Readable(SomeSalvage)).Any(), $"{variant.Path} is not shown"));
+
+        // Anything longer than a digest is an encoding, which nobody reads.
+        static IEnumerable<string> Readable(Salvage salvage) =>
+            PlainTerms.Of(Next with { Salvage = salvage }).Select(term => term.Value).Where(value => value.Length <= 2 * Digest.Size);
+    }
+
+    [Theory]
+    [InlineData(1_767_225_600_000_000, "2026-01-01 00:00:00 UTC")]
+    [InlineData(long.MaxValue / 2, "after the year 9999")]
+    [InlineData(long.MinValue, "before any valid time")]
+    public void A_salvage_is_shown_with_its_whole_block_id_and_its_view_as_a_time(long view, string time)
+    {
+        var lines = EpochReview.Changes(Current, Next with { Salvage = SomeSalvage with { View = new View(view) } });
+
+        Assert.Contains($"  added    salvage resumes in view: {view} ({time})", lines);
+        Assert.Contains(SomeSalvage.From.Block.Hash.ToString(), lines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Every_key_of_the_file_has_a_name_in_plain_words()
     {
         var terms = Variants(Next, "").SelectMany(variant => PlainTerms.Of((EpochTerms)variant.Value));
@@ -90,6 +116,7 @@ public sealed class EpochReviewTests
             ("keep fewer results", Next with { Limits = Next.Limits with { MaxBlockBytes = 128 * 1024 } }),
             ("commands above 8 bytes", Next with { Limits = Next.Limits with { MaxCommandBytes = 8 } }),
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
+            ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),
             ("may imitate another name", WithHost("b\u0435ta.example")),
         ];
@@ -160,6 +187,10 @@ public sealed class EpochReviewTests
         long number => [(path, number + 100)],
         string text => [(path, $"{text}a")],
         ChainId => [(path, new ChainId(Digest.Of([1])))],
+        BlockId block => [(path, new BlockId(new Digest(Convert.FromHexString($"{block.Hash.ToString()[..^4]}0000"))))],
+        Phase => [(path, Phase.Commit)],
+        Signature => [(path, new Signature(new byte[] { 1 }))],
+        QuorumCertificate or VoteStatement or View => Variants(value, path),
         ImmutableArray<string> texts => [(path, texts.Add(Alpha))],
         ImmutableArray<Validator> { IsEmpty: true } => [(path, ImmutableArray.Create(Strangers[0] with { Replica = new ReplicaId(9) }))],
         ImmutableArray<Validator> all => Variants(all[^1], path).Select(one => (one.Path, (object)all.SetItem(all.Length - 1, (Validator)one.Value))),

@@ -196,6 +196,47 @@ public sealed class NextEpochTests
         }
     }
 
+    [Theory]
+    [InlineData("leaves too few views")]
+    [InlineData("replica numbers")]
+    [InlineData("no later epoch could begin")]
+    public void A_change_that_prevents_later_ones_is_rejected_but_still_verifies_if_it_has_begun(string reason)
+    {
+        var last = Others.Genesis.Validators[4] with { Replica = new ReplicaId(EpochRules.MaxReplica) };
+        var draft = With(terms => reason switch
+        {
+            "leaves too few views" => terms with { Salvage = new(new View(long.MaxValue / 2), Block.GenesisCertificate(terms.ChainId)) },
+            "replica numbers" => terms with { Validators = terms.Validators.SetItem(3, last), NextReplica = EpochRules.MaxReplica + 1 },
+            // The change itself would fit again, but no salvage would.
+            _ => terms with { Limits = terms.Limits with { MaxCommandBytes = 1000, MaxBlockBytes = (int)EpochFile.EncodedBytes(terms) + 99 } },
+        });
+        var next = Approve(draft, 0, 1, 2);
+
+        Assert.Contains(reason, next.Problem(Current), StringComparison.Ordinal);
+        Assert.Null(MessageVerifier.Create(Current, null).Verify(new Unverified<CommandSegment>(next.ToChange(Current.Limits))).Value);
+        var chain = EpochChain.Of(First.Genesis);
+        Assert.NotNull(chain.Follow(End(chain, next, First.Keys)));
+    }
+
+    [Fact]
+    public void A_version_of_the_rules_that_the_binary_lacks_gets_no_vote()
+    {
+        var change = Approve(NextEpoch.Draft(Current, stateMachineVersion: int.MaxValue), 0, 1, 2).ToChange(Current.Limits);
+
+        Assert.Null(MessageVerifier.Create(Current, null, latestVersion: 2).Verify(new Unverified<CommandSegment>(change)).Value);
+    }
+
+    [Fact]
+    public void More_replicas_must_leave_room_for_a_later_change_even_if_the_limits_stay()
+    {
+        var small = With(terms => terms with { Limits = terms.Limits with { MaxBlockBytes = 4096, MaxCommandBytes = 1000 } }).Configuration;
+
+        var refused = Assert.Throws<ConfigurationProblemException>(
+            () => NextEpoch.Draft(small, [.. small.Validators, .. Others.Genesis.Validators[4..]]));
+
+        Assert.Contains("no later epoch could begin", refused.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_change_that_fits_no_block_of_the_chain_is_refused_before_anybody_orders_it()
     {

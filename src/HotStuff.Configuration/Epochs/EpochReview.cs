@@ -19,7 +19,8 @@ internal static class EpochReview
     public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<Founder> founders)
     {
         var losses = founders.Select(founder => founder.LossIn(current, next)).OfType<string>();
-        var differences = Differences(PlainTerms.Of(current), PlainTerms.Of(next), next);
+        // A salvage belongs to one change, so the next one neither keeps nor removes it.
+        var differences = Differences(PlainTerms.Of(current with { Salvage = null }), PlainTerms.Of(next), next);
         return
         [
             $"changes from epoch {current.Epoch.Number}:{(differences.Count == 0 ? " none" : "")}",

@@ -3,9 +3,22 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration;
 
 /// <summary>Validates epoch transitions.</summary>
+/// <remarks>Only proposed changes are checked. An epoch that has begun is proven by its certificate, so new rules spare it.</remarks>
 internal static class EpochRules
 {
     public const int MaxReplica = 1_000_000;
+
+    // The replica numbers that one epoch may use up.
+    private const int MaxNewNumbers = 1_000;
+
+    // Upper bound of what higher limits, the epoch's number, and the names of its protocol and leader election add to a change.
+    private const int VariableBytes = 128;
+
+    // Upper bound of an encoded salvage, without the signatures of its certificate.
+    private const int SalvageBytes = 192;
+
+    /// <summary>The end of the year 9999, which leaves nine tenths of all views for ending the epoch.</summary>
+    public static View LastSalvageView => Salvage.ViewAt(DateTimeOffset.MaxValue);
 
     /// <summary>Explains why a transition is invalid; null if valid.</summary>
     public static string? WhyNot(EpochConfiguration current, EpochConfiguration next)
@@ -22,9 +35,8 @@ internal static class EpochRules
             return $"the typed format is {current.Limits.TypedFormat} and cannot go back to {next.Limits.TypedFormat}";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need a grant cannot be changed, only the list of authorities";
-        // Limits too small for another epoch change could never be reverted.
-        if (next.Limits != current.Limits && NoRoom(EpochFile.EncodedBytes(next.Terms), next.Limits) is { } tooSmall)
-            return $"with these limits no later epoch could begin: {tooSmall}";
+        if (WhyFinal(current, next) is { } final)
+            return final;
         if (next.StateMachineVersion < current.StateMachineVersion)
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
         if (next.Terms.Nodes.FirstOrDefault(
@@ -58,6 +70,29 @@ internal static class EpochRules
             return null;
         return $"an epoch change has {bytes} bytes and must fit in a block, "
             + $"which has at most {limits.MaxBlockBytes} bytes and {limits.MaxBlockCommands} commands of {limits.MaxCommandBytes} bytes";
+    }
+
+    /// <summary>Explains why a change would make later ones impossible; null if it would not.</summary>
+    private static string? WhyFinal(EpochConfiguration current, EpochConfiguration next)
+    {
+        if (next.Salvage is { View: var view } && view > LastSalvageView)
+            return $"its salvage resumes in view {PlainTerms.AsTime(view)}, which leaves too few views: draft it again";
+        if (next.NextReplica - current.NextReplica is > MaxNewNumbers and var used)
+            return $"it uses up {used} replica numbers, and {MaxNewNumbers} are allowed; the next free one is {current.NextReplica}";
+        // A chain that is short of room already may still make changes that need no more of it.
+        var needed = RoomForChangeOf(next);
+        return (next.Limits != current.Limits || needed > RoomForChangeOf(current)) && NoRoom(needed, next.Limits) is { } tooSmall
+            ? $"with these limits no later epoch could begin: {tooSmall}"
+            : null;
+    }
+
+    /// <summary>The size of the changes that must stay possible in an epoch: raising its limits, and a salvage.</summary>
+    private static long RoomForChangeOf(EpochConfiguration epoch)
+    {
+        // A change carries its salvage once as bytes, and once in hexadecimal.
+        var salvage = 3L * (SalvageBytes + (epoch.Committee.Quorum * Ed25519PublicKeys.SignatureSize));
+        var lasting = epoch.Terms with { Epoch = new Epoch(1), Protocol = "", Leaders = "", Salvage = null };
+        return EpochFile.EncodedBytes(lasting) + VariableBytes + salvage;
     }
 }
 

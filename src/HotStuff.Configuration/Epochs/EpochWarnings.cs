@@ -37,7 +37,7 @@ internal static class EpochWarnings
             yield return $"the host of {Names(foreign)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
         if (next.Salvage is { From: var from })
         {
-            yield return $"this is a salvage: the chain continues from block {from.Block} of view {from.View.Number} or above, "
+            yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number} or above, "
                 + "and later blocks may be lost, even if clients received results for them";
         }
     }
@@ -45,6 +45,8 @@ internal static class EpochWarnings
     private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)
     {
         var (before, after) = (current.Limits, next.Limits);
+        if (next.NextReplica - current.NextReplica - Missing(next.Nodes, current.Nodes).Count is > 0 and var skipped)
+            yield return $"{skipped} replica numbers are skipped, and can never be used";
         if (next.StateMachineVersion > current.StateMachineVersion)
             yield return $"version {next.StateMachineVersion} of the state machine's rules takes effect, which cannot be undone";
         if (after.TypedFormat > before.TypedFormat)

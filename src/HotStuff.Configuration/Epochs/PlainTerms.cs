@@ -39,7 +39,7 @@ internal static class PlainTerms
         ("checkpoints", "checkpoints", GenesisFile.Whole),
         ("blocks", "block format", "1 or 2"),
         ("typedFormat", "typed format", "1"),
-        ("salvage", "salvage decision", "none"),
+        ("salvage", "salvage", null),
         ("nextReplica", "next free replica number", null),
         ("commitments", "group key commitment", null),
         ("validators.host", "host", null),
@@ -68,7 +68,9 @@ internal static class PlainTerms
         json.Remove("validators");
         json.Remove("observers");
         List<Term> chain = [.. json.SelectMany(entry => Flatten(entry.Key, entry.Value))];
-        chain.RemoveAll(term => term.Key == "clients");
+        chain.RemoveAll(term => term.Key is "clients" or "salvage");
+        if (terms.Salvage is { } salvage)
+            chain.AddRange(TermsOf(salvage));
         chain.Add(new Term("clients", "clients", ClientsOf(terms.Limits)));
         chain.AddRange(
         [
@@ -95,6 +97,28 @@ internal static class PlainTerms
         var digest = Digest.Of(Encoding.ASCII.GetBytes(word)).ToString();
         return $"{word[..ShownOfEachEnd]}...{word[^ShownOfEachEnd..]} ({text.Length} characters, digest {digest[..32]})";
     }
+
+    /// <summary>A salvage's view with the time that it stands for, such as <c>1767225600000000 (2026-01-01 00:00:00 UTC)</c>.</summary>
+    public static string AsTime(View view)
+    {
+        var time = view < Salvage.FirstView ? "before any valid time"
+            : view > EpochRules.LastSalvageView ? "after the year 9999"
+            : DateTimeOffset.FromUnixTimeMilliseconds(view.Number / 1000)
+                .ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+        return $"{view.Number} ({time})";
+    }
+
+    // The file has all of these in one hexadecimal string.
+    private static Term[] TermsOf(Salvage salvage) =>
+    [
+        new("salvage", "salvage resumes in view", AsTime(salvage.View)),
+        new("salvage", "salvage continues from block", salvage.From.Block.Hash.ToString()),
+        new(
+            "salvage",
+            "salvage block was certified in",
+            $"epoch {salvage.From.Statement.Epoch.Number}, view {salvage.From.View.Number}, phase {salvage.From.Statement.Phase}"),
+        new("salvage", "salvage block's quorum signature", Shown(Convert.ToHexStringLower(salvage.From.Signature.Bytes.Span))),
+    ];
 
     private static string ClientsOf(ProtocolLimits limits) =>
         limits.Authorities is not null ? "need a grant from an authority"

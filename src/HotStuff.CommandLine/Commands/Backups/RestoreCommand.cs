@@ -62,7 +62,7 @@ internal sealed class RestoreCommand : HostCommand
 
     private static IEnumerable<string> Consequences(Backup backup) =>
     [
-        $"The chain will continue from block {backup.Certificate.Block} of view {backup.Certificate.View.Number}.",
+        $"The chain will continue from block {backup.Certificate.Block.Hash} of view {backup.Certificate.View.Number}.",
         $"All commands up to {BackupText.LastBlockOf(backup)} are kept. Every later one is lost, even if it was acknowledged.",
         "Idempotency keys and revocations of lost commands are forgotten, and timers that fired since then fire again.",
         $"Continue only if epoch {backup.Epochs.Latest.Epoch.Number} is the last epoch that began.",
