@@ -63,31 +63,6 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 
     private List<ReplicaId> Missing =>
         [.. Configuration.Committee.Members.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];
-
-    /// <summary>Why a running chain would stop in the next epoch; null if it would not. New replicas may be started afterwards.</summary>
-    internal string? WhyItWouldStop(EpochConfiguration next)
-    {
-        // Binaries of data formats 1 and 2 both report version 0.1.0 and lack incremental snapshots. They would stop, and could not restart
-        // with their data.
-        var old = Configuration.Committee.Members
-            .Where((_, i) => Replicas.ElementAtOrDefault(i)?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true)
-            .Intersect(next.Committee.Members).ToList();
-        if (next.Limits.PagedCheckpoints && old.Count > 0)
-            return $"the binary of {string.Join(", ", old)} does not support incremental snapshots: upgrade it first";
-        if (next.Limits.MaxResultBytes is not null && old.Count > 0)
-            return $"the binary of {string.Join(", ", old)} does not support maxResultBytes (--wide): upgrade it first";
-        // The same builds that report the version of their rules support observers.
-        var withoutObservers = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is { RulesVersion: null })
-            .Intersect(next.Committee.Members).ToList();
-        if (!next.Observers.IsEmpty && Configuration.Observers.IsEmpty && withoutObservers.Count > 0)
-            return $"the binary of {string.Join(", ", withoutObservers)} does not support observers: upgrade it first";
-        var away = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is null)
-            .Intersect(next.Committee.Members).ToList();
-        return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty
-            ? null
-            : $"the chain would stop without {string.Join(", ", away)}: {next.Committee.Size - away.Count} replicas would run, "
-                + $"and {next.Committee.Quorum} are needed; to start the epoch anyway, use hotstuff epoch submit --force";
-    }
 }
 
 /// <summary>A future validator.</summary>
@@ -97,7 +72,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 public sealed record Follower(Validator Replica, NodeStatus? Status)
 {
     /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' executed height.</summary>
-    public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number + MaxBlocksInFlight >= height.Number;
+    public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number >= height.Number - MaxBlocksInFlight;
 
     // Blocks that a busy chain executes during a status request.
     private const int MaxBlocksInFlight = 1_000;

@@ -196,14 +196,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file) => _epochOperations.Approve(next, file);
 
-    Task<ChainStatus> IEpochNode.AskChainAsync(string? file, CancellationToken cancellation) =>
-        _epochOperations.AskChainAsync(file, cancellation);
-
-    Task IEpochNode.AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
-        _epochOperations.AnnounceAsync(next, file, cancellation);
-
-    Task<string?> IEpochNode.CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) =>
-        _epochOperations.CheckNewKeysAsync(next, file, cancellation);
+    IEpochReplicas IEpochNode.Replicas => _epochOperations.Replicas;
 
     /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
     internal Task<bool> HasStartedAsync() => _status.HasStartedAsync();

@@ -173,10 +173,9 @@ public sealed class TestCluster : IAsyncDisposable
         {
             if (Running.All(one => one.Service.Replica!.Node.Configuration.Epoch >= next.Configuration.Epoch))
                 return null;
-            var answers = await HotStuffClient.ProposeEpochAsync(options, next, AnswerBound);
+            var outcome = await new EpochSubmission(options, next, AnswerBound).ProposeAsync(TimeSpan.Zero, CancellationToken.None);
             await Task.Delay(5 * Pause);
-            return $"version {version} has not begun: "
-                + string.Join("; ", answers.Select(one => $"{one.Replica} {one.Problem ?? "agrees"}"));
+            return $"version {version} has not begun: {outcome.Reason ?? "it was submitted"}";
         });
         if (_machines.All(machine => machine.IsAssignableTo(typeof(TypedStateMachine))))
             await new TypedClient(_ticker).TickAsync();

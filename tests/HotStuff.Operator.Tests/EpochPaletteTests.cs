@@ -55,7 +55,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task Mutating_commands_are_logged()
     {
-        string[] changes = ["epoch draft -p hotstuff2", "epoch approve epoch-1.json", "epoch submit epoch-1.json"];
+        Save(Approve(Draft("hotstuff2"), 0, 1, 2), "approved.json");
+        string[] changes = ["epoch draft -p hotstuff2", "epoch approve epoch-1.json", "epoch submit approved.json"];
         foreach (var line in changes.Append("epoch status"))
             await LinesAsync(line);
         Log.Lines.Complete();
@@ -195,21 +196,11 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Save(Approve(next, 0, 1, 2));
         Node.ProposalProblem = null;
         Assert.Equal(["epoch 1 was submitted; 'epoch status' shows when it has begun"], await LinesAsync("epoch submit epoch-1.json"));
-        Assert.Equal(["propose 1", "propose 1"], Node.Done);
+        Assert.Equal(["propose 1"], Node.Done);
     }
 
     [Fact]
-    public async Task No_epoch_is_proposed_while_a_replica_lacks_its_new_keys()
-    {
-        Save(Approve(Draft("hotstuff2"), 0, 1, 2));
-        Node.KeysProblem = "r3 cannot load its new keys";
-
-        Assert.Equal(Node.KeysProblem, await ProblemAsync("epoch submit epoch-1.json"));
-        Assert.Empty(Node.Done);
-    }
-
-    [Fact]
-    public async Task No_epoch_is_proposed_while_a_replica_runs_a_binary_without_epochs()
+    public async Task No_epoch_is_proposed_while_more_than_f_replicas_run_a_binary_without_epochs()
     {
         Save(Approve(Draft("hotstuff2"), 0, 1, 2));
         Node.Others = new ChainStatus(Current, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
@@ -219,67 +210,28 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task No_epoch_with_paged_checkpoints_is_proposed_while_a_replica_runs_a_binary_without_them()
-    {
-        Save(Approve(NextEpoch.Draft(Current, limits: Current.Limits with { PagedCheckpoints = true }), 0, 1, 2));
-        var upgraded = Node.Status with { Version = "0.2.0" };
-        Node.Others = new ChainStatus(Current, [upgraded, upgraded, upgraded, upgraded with { Version = "0.1.0-alpha.0" }]);
-
-        Assert.Equal("the binary of r3 does not support incremental snapshots: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
-        Assert.Empty(Node.Done);
-    }
-
-    [Fact]
-    public async Task New_replicas_may_follow_once_a_current_one_has_approved()
+    public async Task New_replicas_may_follow_once_more_than_f_current_ones_have_approved()
     {
         var next = Replace(new ReplicaId(3));
-        Save(next);
-        Node.ProposalProblem = next.Problem(Current);
-        await ProblemAsync("epoch submit epoch-1.json");
-        Assert.Equal(["propose 1"], Node.Done);
-
         Save(Approve(next, 0));
+        Assert.EndsWith("once it is submitted with 2 approvals", await ProblemAsync("epoch submit epoch-1.json"), StringComparison.Ordinal);
+        Assert.Empty(Node.Done);
+
+        Save(Approve(next, 0, 1));
 
         var problem = await ProblemAsync("epoch submit epoch-1.json");
         Assert.EndsWith("; r4 may follow the chain now: start it with this file", problem, StringComparison.Ordinal);
-        Assert.Equal(["propose 1", "propose 1", "announce 1"], Node.Done);
-    }
-
-    [Fact]
-    public async Task An_epoch_does_not_begin_before_its_new_replicas_have_caught_up()
-    {
-        var next = Approve(Replace(new ReplicaId(3)), 0, 1, 2);
-        Save(next);
-        var joining = next.Configuration.Find(new ReplicaId(4))!;
-        Node.Others = new ChainStatus(Current, [Node.Status with { Executed = new Height(5000) }, null, null, null])
-        {
-            Followers = [new Follower(joining, Node.Status)],
-        };
-
-        Assert.Equal("r4 has executed height 13 of 5000: submit again when it has caught up", await ProblemAsync("epoch submit epoch-1.json"));
-        // The epoch is announced, because the new replica may have started before the others knew of it.
         Assert.Equal(["announce 1"], Node.Done);
-
-        Node.Others = Node.Others with { Followers = [new Follower(joining, Node.Status with { Executed = new Height(4999) })] };
-        await LinesAsync("epoch submit epoch-1.json");
-        Assert.Equal(["announce 1", "propose 1"], Node.Done);
     }
 
     [Fact]
-    public async Task A_replica_that_lies_about_its_height_neither_delays_an_epoch_nor_hides_that_a_new_replica_is_behind()
+    public async Task A_salvage_whose_view_is_far_in_the_future_is_not_approved()
     {
-        var next = Approve(Replace(new ReplicaId(3)), 0, 1, 2);
-        Save(next);
-        Follower[] followers = [new(next.Configuration.Find(new ReplicaId(4))!, At(13))];
+        var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow().AddYears(10));
+        var file = Save(NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId))));
 
-        Node.Others = new ChainStatus(Current, [At(5000), At(5000), At(5000), At(0)]) { Followers = followers };
-        Assert.Equal("r4 has executed height 13 of 5000: submit again when it has caught up", await ProblemAsync("epoch submit epoch-1.json"));
-
-        Node.Others = new ChainStatus(Current, [At(13), At(13), At(13), At(1_000_000)]) { Followers = followers };
-        await LinesAsync("epoch submit epoch-1.json");
-        Assert.Equal(["announce 1", "propose 1"], Node.Done);
-
-        NodeStatus At(long height) => Node.Status with { Executed = new Height(height) };
+        Assert.Contains("more than a day ahead", await ProblemAsync("epoch approve epoch-1.json"), StringComparison.Ordinal);
+        Assert.Empty(NextEpoch.Load(file).Approvals);
     }
 
     [Fact]

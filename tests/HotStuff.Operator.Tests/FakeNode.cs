@@ -8,7 +8,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Testing;
 
 /// <summary>A node whose responses are set by tests, and that records the operations on it.</summary>
-internal sealed class FakeNode : IEpochNode, IAsyncDisposable
+internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain =
         KeyGenerator.Generate("test", 4, PortPlan.Default.Local);
@@ -154,18 +154,21 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
         return ProposalProblem;
     }
 
-    public Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation) =>
-        Task.FromResult(Others ?? new ChainStatus(EpochConfiguration.Of(Genesis), [.. Genesis.Validators.Select(_ => Status)]));
+    IEpochReplicas IEpochNode.Replicas => this;
 
-    public Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation)
+    TimeProvider IEpochReplicas.Time => TimeProvider.System;
+
+    Task<ChainStatus> IEpochReplicas.AskAsync(NextEpoch? next, CancellationToken cancellation) =>
+        Task.FromResult(Others ?? new ChainStatus(EpochConfiguration.Of(Genesis), [.. Genesis.Validators.Select(_ => Status)])
+        {
+            Followers = [.. next?.Configuration.Validators.Except(Genesis.Validators).Select(joining => new Follower(joining, null)) ?? []],
+        });
+
+    Task<IReadOnlyList<ProposalAnswer>> IEpochReplicas.ProposeAsync(NextEpoch next, CancellationToken cancellation)
     {
         _done.Add($"announce {next.Configuration.Epoch.Number}");
-        return Task.CompletedTask;
+        return Task.FromResult<IReadOnlyList<ProposalAnswer>>([]);
     }
-
-    public string? KeysProblem { get; set; }
-
-    public Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) => Task.FromResult(KeysProblem);
 
     public void Kill() => _done.Add("kill");
 

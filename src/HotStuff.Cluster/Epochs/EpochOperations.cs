@@ -23,6 +23,9 @@ internal sealed class EpochOperations(
     public string KeyFile =>
         signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
 
+    public IEpochReplicas Replicas => new EpochReplicas(
+        new ClientOptions { Genesis = genesis, KnownEpoch = epochs.Current, Tls = settings.Tls }.On(RuntimeSetup.Of(system)), AnswerBound);
+
     public EpochNeighbours Neighbours
     {
         get
@@ -69,15 +72,6 @@ internal sealed class EpochOperations(
         return (next.Approve(epochs.Signer), renewed);
     }
 
-    public Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation) =>
-        HotStuffClient.AskStatusAsync(ClientsOf(file), includeDigest: false, AnswerBound, cancellation: cancellation);
-
-    public Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
-        HotStuffClient.ProposeEpochAsync(ClientsOf(file), next.ToInvitation(epochs.Current), AnswerBound, cancellation);
-
-    public Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) =>
-        NewKeysCheck.AskAsync(ClientsOf(file), epochs.Current, next, AnswerBound, cancellation);
-
     public string? Propose(NextEpoch next, IActorRef consensus)
     {
         ArgumentNullException.ThrowIfNull(next);
@@ -99,7 +93,7 @@ internal sealed class EpochOperations(
             if (absent.Count > 0)
             {
                 TryInvite(next, current, consensus);
-                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} must follow the chain first: "
+                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} {EpochSubmission.NotConnected}: "
                     + "start with this file, and wait until it is connected";
             }
 
@@ -146,10 +140,6 @@ internal sealed class EpochOperations(
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
     private string? MissingKeys(NextEpoch next) =>
         signer?.Problem is not null || epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
-
-    private ClientOptions ClientsOf(string? file) =>
-        new ClientOptions { Genesis = genesis, EpochFile = file, KnownEpoch = epochs.Current, Tls = settings.Tls }
-            .On(RuntimeSetup.Of(system));
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion

@@ -22,17 +22,8 @@ internal interface IEpochNode : IOperatedNode
     /// </exception>
     (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file);
 
-    /// <summary>Requests the status of the current replicas and of the new ones in the next epoch's file, if any.</summary>
-    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
-    Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation);
-
-    /// <summary>Asks the other replicas to admit the next epoch's new validators as peers.</summary>
-    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
-    Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation);
-
-    /// <summary>Lists, in one line, the validators that lack their keys for the next epoch; null if none reports missing keys.</summary>
-    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
-    Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation);
+    /// <summary>The current validators, including this one, at their client ports.</summary>
+    IEpochReplicas Replicas { get; }
 }
 
 /// <summary>Facts about the previous and the next epoch.</summary>

@@ -204,13 +204,13 @@ public sealed class NextEpoch
     }
 
     /// <summary>
-    /// Keeps only one current validator's approval: enough to let new replicas connect as followers, but not to start the epoch.
+    /// Keeps the approvals of only f+1 current validators: enough to let new replicas follow the chain, but not to start the epoch.
     /// </summary>
     internal NextEpoch ToInvitation(EpochConfiguration current)
     {
         // A replica with new keys has two approvals, and only one is valid in the current epoch.
         var valid = Approvals.Where(approval => current.Identities.Verify(approval.Signer, Statement, approval.Signature));
-        return new NextEpoch(Configuration, [.. valid.Take(1)]);
+        return new NextEpoch(Configuration, [.. valid.DistinctBy(approval => approval.Signer).Take(current.Committee.OneHonest)]);
     }
 
     private byte[] Statement => SignedBytes.Approval(Configuration.ChainId, Configuration.Epoch, Digest);

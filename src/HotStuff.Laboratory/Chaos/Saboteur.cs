@@ -256,11 +256,9 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
     private async Task BeginAsync(NextEpoch next)
     {
         var polling = new Polling(RecoveryBound, cancellationToken) { Interval = Interval };
-        while ((await observer.AskChainAsync(includeDigest: false, cancellationToken)).Configuration.Epoch < next.Configuration.Epoch)
-        {
-            await HotStuffClient.ProposeEpochAsync(observer.Options, next, PutBound, cancellationToken);
-            await polling.PauseAsync($"epoch {next.Configuration.Epoch.Number} has not begun");
-        }
+        var submission = new EpochSubmission(observer.Options, next, PutBound);
+        while (await submission.ProposeAsync(TimeSpan.Zero, cancellationToken) is { Stage: not EpochStage.AlreadyBegun } outcome)
+            await polling.PauseAsync($"epoch {next.Configuration.Epoch.Number} has not begun: {outcome.Reason ?? "it was submitted"}");
     }
 
     /// <summary>Waits until a quorum has a checkpoint of the new epoch, so that former members can stop.</summary>

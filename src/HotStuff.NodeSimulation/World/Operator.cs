@@ -194,7 +194,7 @@ internal sealed class Operator
     {
         foreach (var validator in Current.Validators.Union(next.Configuration.Validators))
             next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
-        var (previous, epoch) = (Current, next.Configuration.Epoch);
+        var epoch = next.Configuration.Epoch;
         _world.Note($"the operators propose epoch {epoch.Number}: {what}");
         _epochs.Add(next.Configuration);
         var options = _world.OptionsOf(_process);
@@ -206,17 +206,8 @@ internal sealed class Operator
             var hasHonestAnswer = status.Replicas.Count(replica => replica is not null) >= status.Configuration.Committee.OneHonest;
             if (status.WhyNoEpoch is not null || (hasHonestAnswer && status.Height.Number > _world.Chain.Height.Number + MaxLead))
                 _world.Fail(Checks.Recovers, $"the operators are misled: {status.WhyNoEpoch ?? $"the chain is not at {status.Height}"}");
-            if ((status.WhyUnconfirmed ?? status.WhyItWouldStop(next.Configuration)
-                ?? await NewKeysCheck.AskAsync(options, previous, next, AnswerBound, CancellationToken.None)) is { } obstacle)
-            {
-                _world.Note($"the operators wait: {obstacle}");
-                await _process.Delay(Pause);
-                continue;
-            }
-
-            var answers = await HotStuffClient.ProposeEpochAsync(options, next, AnswerBound);
-            if (_world.IsTraced)
-                _world.Note($"the replicas answer: {string.Join("; ", answers.Select(answer => answer.Problem ?? "submitted"))}");
+            var outcome = await new EpochSubmission(options, next, AnswerBound).ProposeAsync(TimeSpan.Zero, CancellationToken.None);
+            _world.Note($"the operators submit: {outcome.Stage} {outcome.Reason}");
             await _process.Delay(Pause);
         }
 

@@ -11,6 +11,9 @@ internal sealed class EpochPalette : ICommandPalette
 {
     private const string FileOperand = "FILE";
 
+    // Enough for a new replica to connect. Operator commands do not wait for a long download.
+    private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(2);
+
     private static readonly CommandOption Merged = new(
         "-m", "--merge", FileOperand, "Merges the approvals from another operator's copy of the epoch file");
 
@@ -29,7 +32,7 @@ internal sealed class EpochPalette : ICommandPalette
             with { Changes = true },
         Command("review", "Lists everything that the next epoch changes, without signing", On(Review))
             with { Operand = FileOperand, NeedsOperand = true },
-        Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged, Reviewed)
+        Command("approve", "Approves the next epoch with the key of this replica", On(ApproveAsync), Merged, Reviewed)
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
         Command("submit", "Starts the next epoch if enough replicas have approved it", On(SubmitAsync))
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
@@ -119,13 +122,15 @@ internal sealed class EpochPalette : ICommandPalette
         .. EpochReview.Changes(current.Terms, next.Configuration.Terms, founders),
     ];
 
-    private static CommandResult Approve(IEpochNode node, CommandArguments arguments)
+    private static async Task<CommandResult> ApproveAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
     {
         var file = PathOf(node, arguments.Operand!);
         var current = node.Configuration;
         var next = Load(file, current);
         if (EpochReview.WhyNotReviewed(next, arguments.Text(Reviewed)) is { } swapped)
             throw new CommandProblemException($"{file}: {swapped}");
+        if (await SalvageChoice.WhyNotApproveAsync(next, node.Replicas.Time.GetUtcNow(), node.Replicas, cancellation) is { } far)
+            throw new CommandProblemException($"{file}: {far}");
         if (arguments.Text(Merged) is { } other)
             next = next.Merge(NextEpoch.Load(PathOf(node, other)));
         (next, var renewed) = node.Approve(next, file);
@@ -141,51 +146,18 @@ internal sealed class EpochPalette : ICommandPalette
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
     {
-        var file = PathOf(node, arguments.Operand!);
-        var next = NextEpoch.Load(file);
-        var current = node.Configuration;
+        var next = NextEpoch.Load(PathOf(node, arguments.Operand!));
         var number = next.Configuration.Epoch.Number;
-        if (next.Describes(current))
+        var outcome = await new EpochSubmission(node.Replicas, next) { LocalProposer = node.Propose }.ProposeAsync(CatchUp, cancellation);
+        return outcome.Stage switch
         {
-            var chain = await node.AskChainAsync(file, cancellation);
-            var stands = chain.WhyOutdated ?? chain.WhyItStands;
-            return CommandResult.Line($"epoch {number} has begun already{(stands is null ? "" : $", but {stands}")}");
-        }
-
-        var joining = next.Configuration.Committee.Members.Where(member => current.FindNode(member) is null).ToList();
-        var missing = next.Problem(current);
-        if (missing is null)
-            await RequireFollowersAsync(node, next, file, cancellation);
-        if (node.Propose(next) is not { } problem)
-            return CommandResult.Line($"epoch {number} was submitted; 'epoch status' shows when it has begun");
-        if (joining.Count == 0 || !next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
-            throw new CommandProblemException(problem);
-        await node.AnnounceAsync(next, file, cancellation);
-        var them = joining.Count == 1 ? "it" : "them";
-        throw new CommandProblemException(missing is null
-            ? problem
-            : $"{problem}; {string.Join(", ", joining)} may follow the chain now: start {them} with this file");
-    }
-
-    /// <summary>
-    /// Throws unless the replicas are ready for the next epoch. A new replica that has not caught up would count as failed in it, and a
-    /// replica that does not support epochs would stay behind.
-    /// </summary>
-    private static async Task RequireFollowersAsync(IEpochNode node, NextEpoch next, string file, CancellationToken cancellation)
-    {
-        var chain = await node.AskChainAsync(file, cancellation);
-        if ((chain.WhyOutdated ?? chain.WhyNoEpoch ?? chain.WhyItWouldStop(next.Configuration)) is { } problem)
-            throw new CommandProblemException(problem);
-        if (await node.CheckNewKeysAsync(next, file, cancellation) is { } withoutKeys)
-            throw new CommandProblemException(withoutKeys);
-        if (chain.Behind is { } behind)
-        {
-            // Announce the new replica, in case it is behind because its peers reject it. They do so if it started before it was announced.
-            await node.AnnounceAsync(next, file, cancellation);
-            throw new CommandProblemException(
-                $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {chain.Height.Number}: "
-                + "submit again when it has caught up");
-        }
+            EpochStage.AlreadyBegun =>
+                CommandResult.Line($"epoch {number} has begun already{(outcome.Reason is { } stands ? $", but {stands}" : "")}"),
+            EpochStage.Submitted => CommandResult.Line(
+                $"epoch {number} was submitted; 'epoch status' shows when it has begun"
+                + string.Concat(outcome.Warnings.Select(warning => $"; warning: {warning}"))),
+            _ => throw new CommandProblemException(outcome.Advice is { } advice ? $"{outcome.Reason}; {advice}" : outcome.Reason!),
+        };
     }
 
     private static IReadOnlyList<string> Names(IEnumerable<ReplicaId> replicas) => [.. replicas.Order().Select(replica => $"{replica}")];
@@ -264,7 +236,7 @@ internal static class EpochDraft
     /// <summary>A replica that has missed an epoch change would draft an epoch that has already begun.</summary>
     private static async Task RequireCurrentAsync(IEpochNode node, EpochConfiguration own, CancellationToken cancellation)
     {
-        var chain = await node.AskChainAsync(file: null, cancellation);
+        var chain = await node.Replicas.AskAsync(next: null, cancellation);
         if (chain.Configuration.Epoch > own.Epoch)
         {
             throw new CommandProblemException(

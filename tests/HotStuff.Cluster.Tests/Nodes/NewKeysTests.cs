@@ -102,7 +102,8 @@ public sealed class NewKeysTests
 
         Assert.EndsWith("and so would the chain: 2 replicas would run, and 3 are needed", await AskAsync(), StringComparison.Ordinal);
 
-        Task<string?> AskAsync() => NewKeysCheck.AskAsync(nodes.ClientOptions, present, next, TimeSpan.FromSeconds(30), default);
+        Task<string?> AskAsync() =>
+            NewKeysCheck.AskAsync(new EpochReplicas(nodes.ClientOptions, TimeSpan.FromSeconds(30)), present, next, default);
     }
 
     [Fact]
@@ -120,7 +121,8 @@ public sealed class NewKeysTests
         File.Delete(renewed);
         Assert.StartsWith("r3 cannot load its new keys", await AskAsync(), StringComparison.Ordinal);
 
-        Task<string?> AskAsync() => NewKeysCheck.AskAsync(nodes.ClientOptions, node.Configuration, next, TimeSpan.FromSeconds(30), default);
+        Task<string?> AskAsync() =>
+            NewKeysCheck.AskAsync(new EpochReplicas(nodes.ClientOptions, TimeSpan.FromSeconds(30)), node.Configuration, next, default);
     }
 
     [Fact]

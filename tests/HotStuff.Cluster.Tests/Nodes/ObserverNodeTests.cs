@@ -65,10 +65,14 @@ public sealed class ObserverNodeTests
             Executed = default,
             RulesVersion = 1,
         };
-        var status = new ChainStatus(first, [upgraded, upgraded, upgraded with { RulesVersion = null }, upgraded]);
+        var old = upgraded with { RulesVersion = null };
+        var status = new ChainStatus(first, [upgraded, upgraded, old, old]);
 
-        Assert.Equal("the binary of r2 does not support observers: upgrade it first", status.WhyItWouldStop(next.Configuration));
-        Assert.Null(status.WhyItWouldStop(NextEpoch.Draft(first).Configuration));
+        Assert.StartsWith(
+            "the binary of r2, r3 does not support observers: upgrade it first",
+            new EpochReadiness(status, next.Configuration).WhyItWouldStop,
+            StringComparison.Ordinal);
+        Assert.Null(new EpochReadiness(status, NextEpoch.Draft(first).Configuration).WhyItWouldStop);
     }
 
     private static async Task PromoteAsync(string signatures)

@@ -56,12 +56,11 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
         AsksObservers = AsksObservers,
     };
 
-    /// <summary>Queries the current replicas, and any new ones in the epoch file <paramref name="next"/>.</summary>
+    /// <summary>Queries the current replicas.</summary>
     /// <exception cref="ProblemException">No current replica responds, or the current epoch cannot be verified.</exception>
-    public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken, string? next = null)
+    public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var options = Read(arguments);
-        options = options with { EpochFile = next ?? options.EpochFile, AsksForPendingEpoch = true };
+        var options = Read(arguments) with { AsksForPendingEpoch = true };
         var status = await AskAsync(options, includeEvidence: false, cancellationToken);
         return status.Replicas.Any(replica => replica is not null) ? status : throw NoAnswer();
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -51,7 +52,12 @@ internal sealed class EpochApproveCommand : HostCommand
             next = next.Merge(NextEpoch.Load(other));
         var keys = arguments.GetRequiredValue(_keys).Select(key => (File: key, Own: ReplicaKeyFile.Read(key, next.Configuration))).ToList();
 
-        var current = await ShowAsync(arguments, file, next, cancellationToken);
+        var genesis = _current.IsGiven(arguments) ? null : GenesisBeside(arguments.GetRequiredValue(_keys), next);
+        var chain = _current.IsGiven(arguments) || genesis is not null ? _current.Read(arguments, genesis) : null;
+        var current = await ShowAsync(chain, _current.IsGiven(arguments), file, next, cancellationToken);
+        var replicas = chain is null ? null : new EpochReplicas(chain, CurrentReplicas.AnswerBound);
+        if (await SalvageChoice.WhyNotApproveAsync(next, TimeProvider.System.GetUtcNow(), replicas, cancellationToken) is { } far)
+            throw new ProblemException($"{file}: {far}");
         if (Confirmation.IsPossible && !arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
         {
             using var keyboard = new Keyboard();
@@ -74,13 +80,11 @@ internal sealed class EpochApproveCommand : HostCommand
     }
 
     /// <summary>Prints the changes, or all terms if the current epoch is unknown. Returns that epoch.</summary>
-    private async Task<EpochConfiguration?> ShowAsync(
-        ParseResult arguments, string file, NextEpoch next, CancellationToken cancellationToken)
+    private static async Task<EpochConfiguration?> ShowAsync(
+        ClientOptions? chain, bool isNamed, string file, NextEpoch next, CancellationToken cancellationToken)
     {
-        var isNamed = _current.IsGiven(arguments);
-        var genesis = isNamed ? null : GenesisBeside(arguments.GetRequiredValue(_keys), next);
-        var previous = isNamed || genesis is not null
-            ? await PreviousEpoch.FindAsync(_current.Read(arguments, genesis), file, next, cancellationToken)
+        var previous = chain is not null
+            ? await PreviousEpoch.FindAsync(chain, file, next, cancellationToken)
             : new PreviousEpoch(null, "the chain's genesis.json is not beside the key file; name your own copy with --genesis");
         if (isNamed && previous.Configuration is null)
             throw new ProblemException(previous.WhyUnknown);

@@ -16,6 +16,12 @@ internal sealed class EpochSalvageCommand : HostCommand
     private readonly Option<string?> _backup = NewOption.OptionalText(
         "--backup", "After hotstuff restore --lost-chain: continues from this backup, whatever the replicas report", "FILE");
 
+    private readonly Option<int[]> _ignore = new("--ignore")
+    {
+        Description = "Ignores the block that this replica reports, because it does not deliver that block; can be repeated",
+        HelpName = "I"
+    };
+
     public EpochSalvageCommand()
         : base(
             "salvage",
@@ -23,7 +29,7 @@ internal sealed class EpochSalvageCommand : HostCommand
             + "when too many replicas have lost their last writes to recover on their own.")
     {
         _current.AddTo(this);
-        Add(_out, _backup);
+        Add(_out, _backup, _ignore);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
@@ -33,53 +39,61 @@ internal sealed class EpochSalvageCommand : HostCommand
         var status = await _current.AskAsync(arguments, cancellationToken);
         var current = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
-        var replicas = status.Replicas.OfType<NodeStatus>().Where(replica => replica.Epoch == current.Epoch).ToList();
-        var quorum = current.Committee.Quorum;
-        if (replicas.Count < quorum)
+        if (SalvageChoice.WhyNot(status) is { } tooFew)
+            throw new ProblemException(tooFew);
+        var ignored = arguments.GetValue(_ignore) ?? [];
+        if (ignored.Length > current.Committee.MaxFaulty || !ignored.All(index => current.Committee.Contains(new ReplicaId(index))))
         {
-            throw new ProblemException(
-                $"{replicas.Count} of {current.Committee.Size} replicas respond, "
-                + $"but {quorum} are needed to find the highest surviving block: start the others");
+            throw ProblemException.Usage(
+                $"--ignore names {string.Join(", ", ignored)}; allowed: at most {current.Committee.MaxFaulty} of the current replicas");
         }
 
-        if (replicas.All(replica => replica.Floor is null && !replica.IsRemembering))
+        var replicas = SalvageChoice.ReportsOf(status).FindAll(replica => !ignored.Contains(replica.Replica.Index));
+        var lost = replicas.Count(replica => replica.Floor is not null || replica.IsRemembering);
+        if (lost <= current.Committee.MaxFaulty)
         {
             // An idle chain may not have noticed the lost records yet.
-            Console.Out.WriteLine("No replica reports lost votes. As long as commands are being committed, there is nothing to salvage.");
+            Console.Out.WriteLine(
+                $"{(lost == 0 ? "No replica reports" : "Too few replicas report")} lost votes. "
+                + "As long as commands are being committed, there is nothing to salvage.");
         }
 
-        var verifier = MessageVerifier.Create(current, status.Epochs?.End);
         // After a restore, a faulty replica could report a certificate whose blocks are lost.
         var offered = arguments.GetValue(_backup) is { } backup
             ? [CertificateIn(backup, _current.Read(arguments).Genesis, current.Epoch)]
             : replicas.Select(replica => replica.HighestCertified);
-        var from = offered.OfType<QuorumCertificate>()
-            .OrderByDescending(certificate => certificate.Step)
-            .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null)
-            ?? throw new ProblemException("no replica has a certified block of this epoch");
-        var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow());
+        var from = SalvageChoice.Highest(status, offered) ?? throw new ProblemException("no replica has a certified block of this epoch");
+        var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
         var next = NextEpoch.Draft(current, salvage: new Salvage(view, from));
         next.Save(file);
 
         foreach (var replica in replicas)
+            Console.Out.WriteLine(Describe(replica, view));
+        var holders = replicas.Where(replica => replica.HighestCertified?.Block == from.Block).Select(replica => replica.Replica).ToList();
+        if (!arguments.IsGiven(_backup) && holders.Count <= current.Committee.MaxFaulty)
         {
-            var has = replica.HighestCertified is { } certificate
-                ? $"certified up to view {certificate.View.Number}"
-                : "no certified block";
-            var forgot = replica.Floor >= view ? ", was restored on a clock that is ahead of this one: draft again later"
-                : replica.Floor is not null ? ", lost its last votes"
-                : replica.IsRemembering ? ", is still asking the others for its last votes"
-                : "";
-            Console.Out.WriteLine($"{replica.Replica}: executed height {replica.Executed.Number}, {has}{forgot}");
+            Console.Out.WriteLine(
+                $"warning: the block is reported only by {string.Join(", ", holders)}; if it is withheld, the epoch cannot begin: "
+                + $"then draft again with {string.Join(' ', holders.Select(holder => $"--ignore {holder.Index}"))}");
         }
 
         Console.Out.WriteLine(
-            $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block} of view {from.View.Number} or above, "
+            $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number} or above, "
             + $"digest {next.Digest}");
         Console.Out.WriteLine(
             "Later blocks that too few replicas still have are lost, even if clients received results for them. "
             + "Have the epoch approved and submit it.");
         return ExitCode.Ok;
+    }
+
+    private static string Describe(NodeStatus replica, View view)
+    {
+        var has = replica.HighestCertified is { } certificate ? $"certified up to view {certificate.View.Number}" : "no certified block";
+        var forgot = replica.Floor >= view ? ", was restored on a clock that is ahead, and will not vote for this salvage"
+            : replica.Floor is not null ? ", lost its last votes"
+            : replica.IsRemembering ? ", is still asking the others for its last votes"
+            : "";
+        return $"{replica.Replica}: executed height {replica.Executed.Number}, {has}{forgot}";
     }
 
     private static QuorumCertificate CertificateIn(string file, Genesis genesis, Epoch current)

@@ -15,7 +15,7 @@ internal static class NewKeysCheck
 
     /// <summary>Lists, in one line, the validators that lack their new keys; null if none reports missing keys.</summary>
     public static async Task<string?> AskAsync(
-        ClientOptions options, EpochConfiguration current, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
+        IEpochReplicas replicas, EpochConfiguration current, NextEpoch next, CancellationToken cancellation)
     {
         var renewed = current.Validators
             .Where(old => next.Configuration.Find(old.Replica) is { } now && ReplicaPublicKeys.Of(now) != ReplicaPublicKeys.Of(old))
@@ -24,7 +24,7 @@ internal static class NewKeysCheck
         // With a single validator, an invitation could already begin the epoch. That validator checks the proposal itself.
         if (renewed.Count == 0 || current.Committee.Quorum == 1)
             return null;
-        var answers = await HotStuffClient.ProposeEpochAsync(options, next.ToInvitation(current), timeout, cancellation);
+        var answers = await replicas.ProposeAsync(next.ToInvitation(current), cancellation);
         var lacking = answers
             .Where(answer => renewed.Contains(answer.Replica) && answer.Problem?.Contains(Marker, StringComparison.Ordinal) == true)
             .Select(answer => answer.Replica)

@@ -1,11 +1,10 @@
 using System.Text;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.CommandLine;
+namespace HotStuff.Client;
 
-/// <summary>A change that was submitted and has not begun, as replicas report it. A faulty replica can invent one.</summary>
+/// <summary>A change that was submitted and has not begun, as f+1 replicas report it. Fewer could invent one.</summary>
 internal sealed record PendingEpoch(NextEpoch Next, IReadOnlyList<ReplicaId> ReportedBy)
 {
     /// <summary>The changes that can follow the current epoch, the most widely reported one first.</summary>
@@ -14,6 +13,7 @@ internal sealed record PendingEpoch(NextEpoch Next, IReadOnlyList<ReplicaId> Rep
         .. status.Replicas.OfType<NodeStatus>()
             .Where(replica => replica.PendingEpoch is { Length: <= NextEpoch.MaxFileBytes })
             .GroupBy(replica => replica.PendingEpoch!, replica => replica.Replica, StringComparer.Ordinal)
+            .Where(same => same.Count() >= status.Configuration.Committee.OneHonest)
             .Select(same => Read(same.Key) is { } next && next.MayFollow(status.Configuration) ? new PendingEpoch(next, [.. same]) : null)
             .OfType<PendingEpoch>()
             .OrderByDescending(pending => pending.ReportedBy.Count),

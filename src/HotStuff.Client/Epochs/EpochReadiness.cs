@@ -1,0 +1,68 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client;
+
+/// <summary>
+/// Decides from the validators' reports whether enough of them could run the next epoch. A report can be a lie, so a validator that claims
+/// to be unable counts like one that is down: only more than f of them prevent the epoch.
+/// </summary>
+internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next)
+{
+    private EpochConfiguration Current => status.Configuration;
+
+    private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Reports =>
+        Current.Committee.Members.Select((member, i) => (member, status.Replicas.ElementAtOrDefault(i)));
+
+    private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Staying => Reports.Where(one => next.Committee.Contains(one.Replica));
+
+    private IEnumerable<string> OldBinaries => Staying
+        .GroupBy(one => Unsupported(one.Replica, one.Report), one => one.Replica, StringComparer.Ordinal)
+        .Where(same => same.Key is not null)
+        .Select(same => $"the binary of {string.Join(", ", same)} does not support {same.Key}");
+
+    public IReadOnlyList<string> Warnings => [.. OldBinaries.Select(old => $"{old}: it cannot run in the new epoch until it is upgraded")];
+
+    /// <summary>Why the chain would stop in the next epoch; null if it would not.</summary>
+    public string? WhyItWouldStop
+    {
+        get
+        {
+            // A chain that is halted already loses nothing through the replicas that are down.
+            var isRunning = next.Salvage is null && Reports.Count(one => one.Report is null) <= Current.Committee.MaxFaulty;
+            var missing = Staying.Where(one => (isRunning && one.Report is null) || Unsupported(one.Replica, one.Report) is not null)
+                .Select(one => one.Replica)
+                .ToList();
+            return missing.Count <= next.Committee.MaxFaulty
+                ? null
+                : string.Concat(OldBinaries.Select(old => $"{old}: upgrade it first; "))
+                    + $"the chain would stop without {string.Join(", ", missing)}: {next.Committee.Size - missing.Count} replicas would "
+                    + $"run, and {next.Committee.Quorum} are needed; to start the epoch anyway, use hotstuff epoch submit --force";
+        }
+    }
+
+    /// <summary>Why a new validator that runs may not have the state yet; null if all of them have it.</summary>
+    /// <remarks>Only among the reports of a quorum is the chain's height bounded from both sides by honest ones.</remarks>
+    public string? WhyNotCaughtUp =>
+        status.Behind is { } behind && status.WhyUnconfirmed is null
+            ? $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {status.Height.Number}: "
+                + "submit again when it has caught up"
+        : status.Followers.Any(follower => follower.Status is not null) && status.WhyUnconfirmed is { } doubt
+            ? $"it is unknown whether the new replicas have caught up: {doubt}"
+        : null;
+
+    /// <summary>A feature that the next epoch introduces, and that a validator's binary lacks.</summary>
+    private string? Unsupported(ReplicaId replica, NodeStatus? report)
+    {
+        if (status.WithoutEpochs.Contains(replica))
+            return "epochs";
+        // Binaries of data formats 1 and 2 both report version 0.1.0.
+        var isBeforeFormat3 = report?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true;
+        if (isBeforeFormat3 && next.Limits.PagedCheckpoints && !Current.Limits.PagedCheckpoints)
+            return "incremental snapshots";
+        if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
+            return "maxResultBytes (--wide)";
+        // The same builds that report the version of their rules support observers.
+        return report is { RulesVersion: null } && !next.Observers.IsEmpty && Current.Observers.IsEmpty ? "observers" : null;
+    }
+}

@@ -1,0 +1,184 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client;
+
+/// <summary>Checks an epoch change, proposes it, and waits for it. Every tool that submits a change uses this class.</summary>
+internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
+{
+    /// <summary>Part of a replica's response to a change whose new validators it has invited, but is not connected to.</summary>
+    public const string NotConnected = "must follow the chain first";
+
+    private const int MaxReasonLength = 400;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    // The time that validators get to connect to a new one. It may be running although the operator cannot reach it.
+    private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(2);
+
+    public EpochSubmission(ClientOptions options, NextEpoch next, TimeSpan answerBound)
+        : this(new EpochReplicas(options, answerBound), next)
+    {
+    }
+
+    /// <summary>Skips the checks that depend on what replicas report about themselves.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Proposes to the operator's own node instead of all validators. It returns the problem, and is trusted.</summary>
+    public Func<NextEpoch, string?>? LocalProposer { get; init; }
+
+    private Epoch Epoch => next.Configuration.Epoch;
+
+    /// <summary>Proposes the change if it is approved and safe. New validators are invited as soon as f+1 replicas have approved.</summary>
+    /// <param name="catchUp">How long a fully approved change waits for new validators that are running.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public async Task<EpochOutcome> ProposeAsync(TimeSpan catchUp, CancellationToken cancellation)
+    {
+        var outcome = await AttemptAsync(cancellation);
+        var started = replicas.Time.GetTimestamp();
+        while (outcome.Stage == EpochStage.Invited && next.Problem(outcome.Status.Configuration) is null
+            && replicas.Time.GetElapsedTime(started) is var waited && waited < catchUp && (outcome.Advice is null || waited < ConnectTime))
+        {
+            await Task.Delay(Pause, replicas.Time, cancellation);
+            outcome = await AttemptAsync(cancellation);
+            // One replica may have accepted the previous attempt.
+            if (outcome.Stage == EpochStage.AlreadyBegun)
+                return new EpochOutcome(EpochStage.Submitted, outcome.Status);
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Waits until a quorum runs in the epoch. After a timeout, the stage is <see cref="EpochStage.Submitted"/>.</summary>
+    public async Task<EpochOutcome> WaitAsync(TimeSpan bound, CancellationToken cancellation)
+    {
+        var started = replicas.Time.GetTimestamp();
+        string? halted = null;
+        while (true)
+        {
+            // The epoch change is in progress, so one poll without responses is not a failure.
+            var status = await replicas.AskAsync(next, cancellation);
+            var decided = Decided(status);
+            if (decided is { Stage: EpochStage.Superseded })
+                return decided;
+            // The client may learn of the new epoch during a poll, while the responses still come from the old validators.
+            if (decided is not null && status.Configuration.Epoch >= Epoch)
+            {
+                halted = status.WhyItStands;
+                if (halted is null)
+                    return new EpochOutcome(EpochStage.Begun, status);
+            }
+
+            if (replicas.Time.GetElapsedTime(started) >= bound)
+            {
+                var state = halted is not null ? $"has begun, but {halted}"
+                    : status.WhyOutdated is { } unproven ? $"may have begun: {unproven}"
+                    : status.Replicas.All(replica => replica is null) ? "may have begun, but no replica answers"
+                    : $"has not begun within {bound.TotalSeconds:0} s; it may still begin when a quorum runs, so keep its new keys";
+                return new EpochOutcome(EpochStage.Submitted, status, $"epoch {Epoch.Number} {state}");
+            }
+
+            await Task.Delay(Pause, replicas.Time, cancellation);
+        }
+    }
+
+    /// <summary>The reason that f+1 replicas give. Otherwise each reason with its sources, because it may be a lie.</summary>
+    internal static string ReasonOf(IEnumerable<ProposalAnswer> answers, Committee committee)
+    {
+        var reasons = answers.Where(answer => answer.IsReached)
+            .GroupBy(answer => answer.Problem is { } problem ? Shown(problem) : "accepted", one => one.Replica, StringComparer.Ordinal)
+            .OrderByDescending(same => same.Count())
+            .ToList();
+        return reasons.Count == 0 ? "no replica answers"
+            : reasons[0].Count() >= committee.OneHonest ? reasons[0].Key
+            : string.Join("; ", reasons.Select(same => $"according to {string.Join(", ", same)}: \"{same.Key}\""));
+
+        static string Shown(string text) => string.Concat(text.Take(MaxReasonLength).Select(c => c is < ' ' or > '~' or '"' ? '?' : c));
+    }
+
+    private async Task<EpochOutcome> AttemptAsync(CancellationToken cancellation)
+    {
+        var status = await replicas.AskAsync(next, cancellation);
+        if (Decided(status) is { } decided)
+            return decided;
+        var current = status.Configuration;
+        if (WhyNotProposed(status) is { } wrong)
+            return new EpochOutcome(EpochStage.Rejected, status, wrong);
+        if (next.Problem(current) is { } missing)
+            return await InviteAsync(status, missing, cancellation);
+
+        var readiness = new EpochReadiness(status, next.Configuration);
+        if (!Force && (readiness.WhyItWouldStop ?? await NewKeysCheck.AskAsync(replicas, current, next, cancellation)) is { } unready)
+            return new EpochOutcome(EpochStage.Rejected, status, unready);
+        if (!Force && readiness.WhyNotCaughtUp is { } behind)
+            return await InviteAsync(status, behind, cancellation);
+        var outcome = LocalProposer is null ? await ProposeToAllAsync(status, cancellation) : LocalProposer(next) switch
+        {
+            null => new EpochOutcome(EpochStage.Submitted, status),
+            var problem when IsNotConnected(problem) => await InviteAsync(status, problem, cancellation),
+            var problem => new EpochOutcome(EpochStage.Rejected, status, problem),
+        };
+        return outcome with { Warnings = readiness.Warnings };
+    }
+
+    private string? WhyNotProposed(ChainStatus status) =>
+        status.WhyOutdated
+        ?? (status.Replicas.All(replica => replica is null) ? "no replica answers" : null)
+        ?? EpochRules.WhyNot(status.Configuration, next.Configuration)
+        ?? (status.WithoutEpochs.Count > status.Configuration.Committee.MaxFaulty ? status.WhyNoEpoch : null);
+
+    /// <summary>Makes the change the pending one, with too few approvals to begin it.</summary>
+    private async Task<EpochOutcome> InviteAsync(ChainStatus status, string reason, CancellationToken cancellation)
+    {
+        var (current, joins) = (status.Configuration, status.Followers.Count > 0);
+        var needed = current.Committee.OneHonest;
+        if (next.ApprovedBy(current).Count < needed)
+        {
+            var advice = joins ? $"; new replicas may follow the chain once it is submitted with {needed} approvals" : "";
+            return new EpochOutcome(EpochStage.Rejected, status, reason + advice);
+        }
+
+        // A replica that makes the change pending responds with the missing approvals.
+        var invitation = next.ToInvitation(current);
+        var expected = invitation.Problem(current) ?? "";
+        var answers = await replicas.ProposeAsync(invitation, cancellation);
+        var declined = answers.Where(one => one.IsReached && one.Problem?.StartsWith(expected, StringComparison.Ordinal) == false).ToList();
+        var outcome = declined.Count >= needed
+            ? new EpochOutcome(EpochStage.Rejected, status, $"{reason}; {ReasonOf(declined, current.Committee)}")
+            : new EpochOutcome(joins ? EpochStage.Invited : EpochStage.Rejected, status, reason);
+        return outcome with { Unreachable = UnreachableOf(answers) };
+    }
+
+    private async Task<EpochOutcome> ProposeToAllAsync(ChainStatus status, CancellationToken cancellation)
+    {
+        var committee = status.Configuration.Committee;
+        var answers = await replicas.ProposeAsync(next, cancellation);
+        var accepted = answers.Where(answer => answer is { IsReached: true, Problem: null }).Select(answer => answer.Replica).ToList();
+        var rejected = answers.Where(answer => answer is { IsReached: true, Problem: not null }).ToList();
+        var submitted = new EpochOutcome(EpochStage.Submitted, status) { Unreachable = UnreachableOf(answers) };
+        if (accepted.Count > committee.MaxFaulty || (accepted.Count > 0 && rejected.Count <= committee.MaxFaulty))
+            return submitted;
+
+        // Slow replicas reject a change that has begun in the meantime.
+        if (Decided(await replicas.AskAsync(next, cancellation)) is { } decided)
+            return decided.Stage == EpochStage.Superseded ? decided : submitted;
+        var isInvited = rejected.Count(answer => IsNotConnected(answer.Problem!)) > committee.MaxFaulty;
+        var doubt = accepted.Count == 0 ? "" : $"; the epoch may still begin, because {string.Join(", ", accepted)} accepted it";
+        var stage = isInvited ? EpochStage.Invited : EpochStage.Rejected;
+        return submitted with { Stage = stage, Reason = ReasonOf(rejected, committee) + doubt };
+    }
+
+    /// <summary>Null unless a certificate proves that an epoch with this number has begun.</summary>
+    private EpochOutcome? Decided(ChainStatus status) =>
+        status.Epochs?.Find(Epoch) is not { } begun ? null
+        : next.Describes(begun) ? new EpochOutcome(EpochStage.AlreadyBegun, status, status.WhyOutdated ?? status.WhyItStands)
+        : new EpochOutcome(
+            EpochStage.Superseded,
+            status,
+            $"epoch {Epoch.Number} has begun with a different change, so this one was not applied: draft it again");
+
+    private static bool IsNotConnected(string problem) => problem.Contains(NotConnected, StringComparison.Ordinal);
+
+    private static List<ReplicaId> UnreachableOf(IEnumerable<ProposalAnswer> answers) =>
+        [.. answers.Where(answer => !answer.IsReached).Select(answer => answer.Replica)];
+}

@@ -1,0 +1,72 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client;
+
+/// <summary>The operators' decisions about a salvage: its block, its view, and whether to approve that view.</summary>
+internal static class SalvageChoice
+{
+    // More views than replicas pass through while the operators collect approvals.
+    private const int Margin = 1_000_000;
+
+    private static readonly TimeSpan MaxAhead = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromDays(30);
+
+    /// <summary>The reports of the validators that are in the current epoch.</summary>
+    public static List<NodeStatus> ReportsOf(ChainStatus status) =>
+        [.. status.Replicas.OfType<NodeStatus>().Where(replica => replica.Epoch == status.Configuration.Epoch)];
+
+    /// <summary>Why no salvage can be drafted from these reports; null if one can.</summary>
+    public static string? WhyNot(ChainStatus status)
+    {
+        var (count, committee) = (ReportsOf(status).Count, status.Configuration.Committee);
+        return count >= committee.Quorum
+            ? null
+            : $"{count} of {committee.Size} replicas respond, "
+                + $"but {committee.Quorum} are needed to find the highest surviving block: start the others";
+    }
+
+    /// <summary>The highest certificate that is valid in the current epoch; null if none is.</summary>
+    public static QuorumCertificate? Highest(ChainStatus status, IEnumerable<QuorumCertificate?> offered)
+    {
+        var verifier = MessageVerifier.Create(status.Configuration, status.Epochs?.End);
+        return offered.OfType<QuorumCertificate>()
+            .OrderByDescending(certificate => certificate.Step)
+            .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null);
+    }
+
+    /// <summary>The time as a view, unless a wrong clock has taken f+1 replicas beyond it in a restore or an earlier salvage.</summary>
+    public static View ViewFor(ChainStatus status, DateTimeOffset now) =>
+        new(Math.Max(Salvage.ViewAt(now).Number, Reached(status) + Margin));
+
+    /// <summary>
+    /// Why an operator must not approve a salvage's view; null if it may, or for another change. With a <paramref name="status"/>, a view
+    /// in the future is accepted if the replicas need it.
+    /// </summary>
+    public static string? WhyNotApprove(NextEpoch next, DateTimeOffset now, ChainStatus? status)
+    {
+        if (next.Configuration.Salvage is not { View: var view })
+            return null;
+        var needed = status is null ? Salvage.ViewAt(now) : ViewFor(status, now);
+        var distance = view.Number > needed.Number + (long)MaxAhead.TotalMicroseconds ? "more than a day ahead of"
+            : view < Salvage.ViewAt(now - MaxAge) ? $"more than {MaxAge.Days} days behind"
+            : null;
+        return distance is null
+            ? null
+            : $"its salvage resumes in view {PlainTerms.AsTime(view)}, {distance} this machine's clock, so nothing was signed: "
+                + "check the clock, or draft again with hotstuff epoch salvage";
+    }
+
+    /// <summary>Like <see cref="WhyNotApprove"/>. It asks the replicas only if the clock alone does not justify the view.</summary>
+    public static async Task<string?> WhyNotApproveAsync(
+        NextEpoch next, DateTimeOffset now, IEpochReplicas? replicas, CancellationToken cancellation)
+    {
+        var reason = WhyNotApprove(next, now, status: null);
+        return reason is null || replicas is null ? reason : WhyNotApprove(next, now, await replicas.AskAsync(next: null, cancellation));
+    }
+
+    private static long Reached(ChainStatus status) => ReportsOf(status)
+        .Select(replica => Math.Min(Math.Max(replica.View.Number, replica.Floor?.Number ?? 0), EpochRules.LastSalvageView.Number))
+        .OrderDescending()
+        .ElementAtOrDefault(status.Configuration.Committee.MaxFaulty);
+}

@@ -1,0 +1,28 @@
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>The keys of a chain of four with the defaults of keygen, for drafts and reports that need no running node.</summary>
+internal static class DraftingChain
+{
+    public static readonly ProtocolLimits Limits = new() { BatchDigests = true, PagedCheckpoints = true, TypedFormat = 2 };
+
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain =
+        KeyGenerator.Generate("drafts", 4, limits: Limits, protocol: "hotstuff2");
+
+    public static readonly EpochConfiguration Current = EpochConfiguration.Of(Chain.Genesis);
+
+    public static ReplicaSigner SignerOf(int replica) => Chain.Keys[replica].CreateSigner();
+
+    /// <summary>Replaces r3 by an r4 that has other keys in each draft.</summary>
+    public static NextEpoch Replacement() => NextEpoch.Draft(
+        Current, Current.Validators.SetItem(3, ReplicaKeys.Create(Current, new ReplicaId(4)).Describe(PortPlan.Default.Local(4))));
+
+    public static NextEpoch Approved(NextEpoch next, params int[] replicas) =>
+        replicas.Aggregate(next, (approved, replica) => approved.Approve(SignerOf(replica)));
+
+    public static NodeStatus Report(long height = 0) =>
+        new() { Replica = default, View = default, Leader = default, Committed = new(height), Executed = new(height), RulesVersion = 1 };
+}

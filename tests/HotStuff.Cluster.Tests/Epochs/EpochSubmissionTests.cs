@@ -1,0 +1,184 @@
+using System.Text;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using static HotStuff.Cluster.Tests.DraftingChain;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>The operators' commands, while one replica lies to them.</summary>
+public sealed class EpochSubmissionTests
+{
+    private static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly NodeStatus Old = Report() with { Version = "0.1.0", RulesVersion = null };
+    private static readonly NextEpoch Plain = Approved(NextEpoch.Draft(Current), 0, 1, 2);
+    private static readonly NextEpoch Admission = Approved(Replacement(), 0, 1, 2);
+
+    private readonly ScriptedReplicas _replicas = new();
+
+    [Fact]
+    public async Task A_version_that_cannot_run_the_current_epoch_is_not_believed()
+    {
+        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Old]);
+
+        var outcome = await SubmitAsync(Plain);
+
+        Assert.Equal(EpochStage.Submitted, outcome.Stage);
+        Assert.Empty(outcome.Warnings);
+    }
+
+    [Fact]
+    public async Task One_old_binary_is_a_warning_and_prevents_the_epoch_only_together_with_another_fault()
+    {
+        var wide = Approved(NextEpoch.Draft(Current, limits: Current.Limits with { MaxResultBytes = 1 << 20 }), 0, 1, 2);
+        _replicas.Status = new ChainStatus(Current, [Report(), Report(), null, Old]);
+        Assert.Matches("^the binary of r3 does not support .*without r2, r3.*--force$", (await SubmitAsync(wide)).Reason);
+        Assert.Empty(_replicas.Approvals);
+
+        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Old]);
+        var outcome = await SubmitAsync(wide);
+
+        Assert.Equal(EpochStage.Submitted, outcome.Stage);
+        Assert.StartsWith("the binary of r3 does not support maxResultBytes", Assert.Single(outcome.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task One_replica_that_claims_to_lack_epochs_prevents_none()
+    {
+        _replicas.Status = _replicas.Status with { WithoutEpochs = [new(3)] };
+
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(Plain)).Stage);
+    }
+
+    [Theory]
+    [InlineData(5000L, 5000L, 5000L, 0L, false)]
+    [InlineData(13L, 13L, 13L, 1_000_000L, true)]
+    [InlineData(null, null, null, 0L, false)]
+    [InlineData(null, null, 5000L, 0L, false)]
+    public async Task A_false_height_neither_delays_an_epoch_nor_hides_that_a_new_replica_is_behind(
+        long? r0, long? r1, long? r2, long? liar, bool begins)
+    {
+        _replicas.Status = WithFollowerAt(13, r0, r1, r2, liar);
+
+        Assert.Equal(begins ? EpochStage.Submitted : EpochStage.Invited, (await SubmitAsync(Admission)).Stage);
+        Assert.Equal([begins ? 3 : 2], _replicas.Approvals);
+    }
+
+    [Fact]
+    public async Task One_submission_invites_a_new_replica_and_begins_the_epoch_when_it_has_caught_up()
+    {
+        _replicas.Status = WithFollowerAt(0, 5000, 5000, 5000, 5000);
+        _replicas.Proposed = () => _replicas.Status = WithFollowerAt(5000, 5000, 5000, 5000, 5000);
+
+        var outcome = await new EpochSubmission(_replicas, Admission).ProposeAsync(TimeSpan.FromMinutes(1), default);
+
+        Assert.Equal(EpochStage.Submitted, outcome.Stage);
+        Assert.Equal([2, 3], _replicas.Approvals);
+    }
+
+    [Fact]
+    public async Task Force_overrides_a_new_replica_that_claims_to_be_behind()
+    {
+        _replicas.Status = WithFollowerAt(0, 5000, 5000, 5000, 5000);
+
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(Admission, force: true)).Stage);
+    }
+
+    [Fact]
+    public async Task A_replica_without_its_new_keys_prevents_the_epoch_unless_it_is_forced()
+    {
+        var renewed = ReplicaKeys.Create(Current, new ReplicaId(3)).Describe(Current.Validators[3].Address);
+        var next = Approved(NextEpoch.Draft(Current, Current.Validators.SetItem(3, renewed)), 0, 1, 2);
+        _replicas.Problems = [null, null, null, NewKeysCheck.ProblemOf(renewed.Replica)];
+
+        Assert.Matches("^r3 cannot load its new keys.*--force$", (await SubmitAsync(next)).Reason);
+        Assert.Equal([2], _replicas.Approvals);
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(next, force: true)).Stage);
+    }
+
+    [Theory]
+    [InlineData("lie", null, null, null, null)]
+    [InlineData("lie", "true", "true", "true", "true")]
+    [InlineData(null, "true", "true", "true", "true; the epoch may still begin, because r0 accepted it")]
+    [InlineData("\u001b\"", "b", "c", "d", """according to r0: "??"; according to r1: "b"; according to r2: "c"; according to r3: "d" """)]
+    public async Task One_response_to_a_proposal_does_not_decide_what_the_operator_is_told(
+        string? liar, string? r1, string? r2, string? r3, string? reason)
+    {
+        _replicas.Problems = [liar, r1, r2, r3];
+
+        var outcome = await SubmitAsync(Plain);
+
+        Assert.Equal((reason is null ? EpochStage.Submitted : EpochStage.Rejected, reason?.Trim()), (outcome.Stage, outcome.Reason));
+    }
+
+    [Fact]
+    public void One_replica_cannot_invent_a_pending_change()
+    {
+        var reporting = Report() with { PendingEpoch = Encoding.UTF8.GetString(EpochFile.Encode(Plain, indented: false)) };
+
+        Assert.Empty(PendingEpoch.Of(new ChainStatus(Current, [Report(), Report(), Report(), reporting])));
+        Assert.Single(PendingEpoch.Of(new ChainStatus(Current, [Report(), Report(), reporting, reporting])));
+    }
+
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(-20, null)]
+    [InlineData(2, "ahead of")]
+    [InlineData(-40, "behind")]
+    public void A_salvage_is_approved_only_if_its_view_is_near_the_clock(int days, string? refusal) => Assert.Contains(
+        refusal ?? "approved",
+        SalvageChoice.WhyNotApprove(SalvageIn(Salvage.ViewAt(Now.AddDays(days))), Now, status: null) ?? "approved",
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void A_salvage_goes_beyond_the_clock_only_if_more_than_f_replicas_have()
+    {
+        var future = Salvage.ViewAt(Now.AddYears(10));
+        var liar = Report() with { View = new View(long.MaxValue) };
+        var alone = new ChainStatus(Current, [Report(), Report(), Report(), liar]);
+        var restored = new ChainStatus(Current, [Report(), Report(), Report() with { Floor = future }, liar]);
+
+        var view = SalvageChoice.ViewFor(restored, Now);
+
+        Assert.InRange(view.Number - future.Number, 2, 60_000_000);
+        Assert.Null(SalvageChoice.WhyNotApprove(SalvageIn(view), Now, restored));
+        Assert.Equal(Salvage.ViewAt(Now), SalvageChoice.ViewFor(alone, Now));
+        Assert.NotNull(SalvageChoice.WhyNotApprove(SalvageIn(view), Now, alone));
+    }
+
+    private static NextEpoch SalvageIn(View view) =>
+        NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId)));
+
+    private static ChainStatus WithFollowerAt(long follower, params long?[] heights) =>
+        new(Current, [.. heights.Select(height => height is { } known ? Report(known) : null)])
+        {
+            Followers = [new Follower(Admission.Configuration.Validators[3], Report(follower))],
+        };
+
+    private Task<EpochOutcome> SubmitAsync(NextEpoch next, bool force = false) =>
+        new EpochSubmission(_replicas, next) { Force = force }.ProposeAsync(TimeSpan.Zero, default);
+
+    private sealed class ScriptedReplicas : IEpochReplicas
+    {
+        public ChainStatus Status { get; set; } = new(Current, [Report(), Report(), Report(), Report()]);
+
+        public string?[] Problems { get; set; } = new string?[4];
+
+        public Action? Proposed { get; set; }
+
+        /// <summary>The number of approvals in each proposal.</summary>
+        public List<int> Approvals { get; } = [];
+
+        public TimeProvider Time => TimeProvider.System;
+
+        public Task<ChainStatus> AskAsync(NextEpoch? next, CancellationToken cancellation) => Task.FromResult(Status);
+
+        public Task<IReadOnlyList<ProposalAnswer>> ProposeAsync(NextEpoch next, CancellationToken cancellation)
+        {
+            Approvals.Add(next.Approvals.Length);
+            Proposed?.Invoke();
+            return Task.FromResult<IReadOnlyList<ProposalAnswer>>(
+                [.. Problems.Select((problem, i) => new ProposalAnswer(new ReplicaId(i), IsReached: true, problem ?? next.Problem(Current)))]);
+        }
+    }
+}
