@@ -10,6 +10,7 @@ public sealed class SettingsTests
     [Theory]
     [InlineData("hotstuff.conf")]
     [InlineData("hotstuff-format-3.conf")]
+    [InlineData("hotstuff-format-4.conf")]
     public void The_released_reference_is_still_a_valid_file(string name)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Lists", name);
