@@ -11,7 +11,7 @@ public sealed record Lot(Guid Id, string Item, DateTimeOffset End, long Cents, s
 
 public enum Problem { Invalid, NoSuchLot, TooLow, StillOpen, Closed }
 
-/// <summary>The sample Auctions as of commit c5f6b398. It wrote a stored chain, so it must not follow changes to the sample.</summary>
+/// <summary>The sample Auctions as of 0.2.0 and 0.3.0. It wrote stored chains, so it must not follow changes to the sample.</summary>
 public sealed class AuctionHouse : TypedStateMachine
 {
     private readonly Table<Guid, Lot> _lots = new("lots");

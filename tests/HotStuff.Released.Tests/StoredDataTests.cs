@@ -1,18 +1,22 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Persistence;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
 
 namespace HotStuff.Released.Tests;
 
 /// <summary>Opens the files that released versions wrote: keys, genesis files, settings and the data of whole chains.</summary>
+[Collection(StoredFiles.FixedPorts)]
 public sealed class StoredDataTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
@@ -30,7 +34,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     public async Task A_chain_of_the_release_opens_whole_in_memory_and_on_disk_and_goes_on(string name, int onDisk)
     {
         _onDisk = onDisk;
-        var directory = await ExtractAsync("Data", name);
+        var directory = new ClusterDirectory(_files.Extract(name));
         var genesis = Relocated(Genesis.Load(directory.GenesisFile));
         genesis.Save(directory.GenesisFile);
         var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
@@ -69,15 +73,17 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Equal(entries, await EntriesAsync(client));
     }
 
-    // Both chains have changed their epoch once. Replica 2 was killed, and the others were stopped.
+    // Each chain has changed its epoch once, the last by a salvage. Replica 2 was killed, and the others were stopped.
     [Theory]
     [Trait("Run", "long")]
-    [InlineData("chained-memory-whole", 0)]
-    [InlineData("hotstuff2-disk-pages", 4)]
-    public async Task A_key_value_chain_of_format_3_keeps_its_entries_and_executes_new_commands(string name, int onDisk)
+    [InlineData(3, "chained-memory-whole", 0)]
+    [InlineData(3, "hotstuff2-disk-pages", 4)]
+    [InlineData(4, "defaults", 0)]
+    [InlineData(4, "restored", 2)]
+    public async Task A_key_value_chain_keeps_its_entries_executes_new_commands_and_refills_an_empty_replica(int format, string name, int onDisk)
     {
         _onDisk = onDisk;
-        var directory = await ExtractAsync("Data/format-3", name);
+        var directory = new ClusterDirectory(_files.Extract($"format-{format}/{name}"));
         var genesis = Genesis.Load(directory.GenesisFile);
         var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
 
@@ -89,13 +95,39 @@ public sealed class StoredDataTests : IAsyncLifetime
         var visits = await client.SubmitAsync(KeyValueCommand.Increment("visits"u8, 7));
         Assert.Equal("35", Text(KeyValueResult.TryRead(visits.Result)!.Value));
         await StateAsync(genesis, replicas);
+
+        await _nodes[3].StopAsync();
+        Directory.Delete(directory.DataDirectory(replicas[3]), recursive: true);
+        await StartAsync(directory, genesis, replicas[3]);
+        await StateAsync(genesis, replicas);
     }
 
+    // Two actors persisted six events each, and tagged every second one. After three, "a" saved a snapshot and deleted its events.
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_typed_chain_of_format_3_keeps_its_rows_changes_and_pending_timer_and_moves_to_typed_format_2_under_load()
+    public async Task An_event_store_keeps_its_events_snapshots_deletions_tags_and_offsets()
     {
-        var directory = await ExtractAsync("Data/format-3", "auctions-memory");
+        var directory = new ClusterDirectory(_files.Extract("format-4/events"));
+        var genesis = Genesis.Load(directory.GenesisFile);
+        await StartAsync(directory, genesis, new ReplicaId(0), new EventStore());
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
+        using var system = ActorSystem.Create("shop", ActorSystemSetup.Create(
+            BootstrapSetup.Create().WithConfig(HotStuffPersistence.DefaultConfiguration), new HotStuffClientSetup(client)));
+
+        Assert.Equal("a1a2a3a4a5a6new", await system.ActorOf(Props.Create<Cart>("a")).Ask<string>("new", Bound));
+        Assert.Equal("b1b2b3b4b5b6new", await system.ActorOf(Props.Create<Cart>("b")).Ask<string>("new", Bound));
+        var tagged = await PersistenceQuery.Get(system).ReadJournalFor<HotStuffReadJournal>(HotStuffReadJournal.Identifier)
+            .CurrentEventsByTag("even", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system).Soon();
+        Assert.Equal(["4 b2", "7 a4", "8 b4", "11 a6", "12 b6"], tagged.Select(one => $"{((Sequence)one.Offset).Value} {one.Event}"));
+    }
+
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_typed_chain_keeps_its_rows_changes_and_pending_timer_and_continues_in_typed_format_2(int format)
+    {
+        var directory = new ClusterDirectory(_files.Extract($"format-{format}/auctions-memory"));
         string[] Lines(string file) => File.ReadAllLines(Path.Combine(directory.Root, file));
         var genesis = Genesis.Load(directory.GenesisFile);
         var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
@@ -120,7 +152,8 @@ public sealed class StoredDataTests : IAsyncLifetime
             .ToList();
         using var bound = new CancellationTokenSource(Bound);
         var changes = await house.ChangesAsync(0, bound.Token).Take(expected.Count).ToListAsync(bound.Token);
-        Assert.Equal(expected, changes.Select(change => new ChangedLot(change.Height.Number, change.Time, Parse<Lot>(Text(change.Answer)))));
+        Assert.Equal(expected, changes.Select(change => new ChangedLot(
+            change.Height.Number, change.Time, Parse<Lot>(Text(change.Answer)), format > 3 ? change.Position.ToString() : null)));
 
         // This lot was still open when the chain stopped.
         var ended = await house.ReadAsync(new GetLot(Guid.Parse(Lines("timer.id")[0])));
@@ -128,7 +161,8 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Equal("new", (await house.SendAsync(new OpenLot("new", 1, 5))).Item);
         await StateAsync(genesis, replicas);
 
-        await MigrateUnderLoadAsync(house, genesis, changes[^1].Position);
+        if (genesis.Limits.TypedFormat == 1)
+            await MigrateUnderLoadAsync(house, genesis, changes[^1].Position);
         foreach (var lot in Lines("rows.expected").Select(Parse<Lot>))
             Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
         await StateAsync(genesis, replicas);
@@ -163,14 +197,6 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Equal(opened.Select(lot => lot.Id).Order(), changes.Select(change => Parse<Lot>(Text(change.Answer)))
             .Where(lot => lot.Item == "load").Select(lot => lot.Id).Order());
         Assert.Equal((null, 1), (changes[0].Version, changes[^1].Version));
-    }
-
-    private async Task<ClusterDirectory> ExtractAsync(string folder, string name)
-    {
-        var archive = Path.Combine(AppContext.BaseDirectory, folder, $"{name}.tar.gz");
-        await using var content = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(content, _files.Path, overwriteFiles: false);
-        return new ClusterDirectory(_files.File(name));
     }
 
     /// <summary>The last replica leaves and a new one comes; where keys belong together another variant of the protocol begins.</summary>
@@ -293,5 +319,5 @@ public sealed class StoredDataTests : IAsyncLifetime
             genesis.Commitments);
     }
 
-    private sealed record ChangedLot(long Height, DateTimeOffset Time, Lot Answer);
+    private sealed record ChangedLot(long Height, DateTimeOffset Time, Lot Answer, string? Position);
 }

@@ -6,7 +6,7 @@ namespace HotStuff.Testing;
 /// <summary>Chooses base ports, so that tests, also those of other processes, can run in parallel.</summary>
 public static class FreePorts
 {
-    // Stored epochs contain addresses, so the chains in HotStuff.Released.Tests/Data/format-3 cannot move to other ports.
+    // Stored epochs contain addresses, so the chains in HotStuff.Released.Tests/Data cannot move to other ports.
     private const int StoredChainsBasePort = 18_500;
 
     // A port plan has five kinds of port, with a range of a hundred ports each. Ten plans share these ranges, with ten ports each.

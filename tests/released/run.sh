@@ -2,8 +2,8 @@
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
-#     tests/released/run.sh            commits 3908e13, beb443a and c5f6b398, all replicas, with epoch changes
-#     tests/released/run.sh --short    commit 3908e13, one replica: a minute
+#     tests/released/run.sh            every release, all replicas, with epoch changes
+#     tests/released/run.sh --short    the latest release, one replica: a minute
 #
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
 # and BASE_PORT=N sets the first of the 500 ports.
@@ -120,10 +120,10 @@ end() {
 }
 
 if [ "${1:-}" = --short ]; then
-  begin 3908e13
+  begin db3ea218
   replace 3 "$new"
   replace 3 "$old"
-  end 'a replica of 3908e13 was upgraded and rolled back'
+  end 'a replica of db3ea218 was upgraded and rolled back'
   exit
 fi
 
@@ -143,7 +143,7 @@ start 3 "$new"
 wait_for 3
 end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
 
-for commit in beb443a c5f6b398; do
+for commit in beb443a c5f6b398 db3ea218; do
   begin "$commit"
   change_epoch "$old" 1 shuffled
   replace_all "$new"

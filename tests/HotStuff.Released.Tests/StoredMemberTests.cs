@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using HotStuff.Crypto;
+
+namespace HotStuff.Released.Tests;
+
+/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0.</summary>
+/// <remarks>
+/// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire in December 2036.
+/// </remarks>
+[Collection(StoredFiles.FixedPorts)]
+public sealed class StoredMemberTests : IAsyncLifetime
+{
+    private static readonly string[] Owners = ["alpha", "beta", "delta", "gamma"];
+
+    private readonly TemporaryDirectory _files = new();
+    private readonly List<TestProcess> _processes = [];
+    private readonly string _chain;
+
+    public StoredMemberTests() => _chain = _files.Extract("format-4/members");
+
+    private string GenesisFile => $"{_chain}/genesis.json";
+
+    [Fact]
+    public async Task Member_files_assemble_to_the_same_validators_and_authorities()
+    {
+        var file = _files.File("genesis.json");
+
+        (await HotStuffProcess.RunAsync(
+            ["member", "assemble", .. Owners.Select(owner => $"{_chain}/{owner}.member.json"), "--chain", "new", "--out", file])).Succeeded();
+
+        var (released, assembled) = (Genesis.Load(GenesisFile), Genesis.Load(file));
+        Assert.Equal(released.Validators.AsEnumerable(), assembled.Validators.AsEnumerable());
+        Assert.Equal(released.Limits.Authorities, assembled.Limits.Authorities);
+    }
+
+    [Fact]
+    public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file()
+    {
+        var expected = await File.ReadAllLinesAsync($"{_chain}/alpha/check.expected");
+
+        var check = await HotStuffProcess.RunAsync("member", "check", GenesisFile, "--key", $"{_chain}/alpha/member.key");
+
+        var fingerprint = expected.Single(line => line.StartsWith("fingerprint: ", StringComparison.Ordinal));
+        Assert.Contains(fingerprint, check.Succeeded(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations()
+    {
+        // Without alpha, the quorum needs gamma and its signer.
+        Start("gamma", "signer", "@signer.options");
+        foreach (var owner in Owners[1..])
+            Start(owner, "node", "--config", "replica.conf");
+
+        await Eventually.Holds(async () => (await RunAsAsync("alice", "put", "orders/new", "jam")).ExitCode == 0);
+
+        Assert.Equal(
+            "orders/alice\ttea\norders/bob\ttea\norders/last\tmilk\norders/new\tjam\n",
+            (await RunAsAsync("alice", "scan", "orders/")).Succeeded(),
+            ignoreLineEndingDifferences: true);
+        Assert.Contains("denied", (await RunAsAsync("alice", "put", "other", "jam")).FailedWith(1), StringComparison.Ordinal);
+        Assert.Contains("revoked", (await RunAsAsync("bob", "get", "orders/bob")).FailedWith(1), StringComparison.Ordinal);
+    }
+
+    /// <inheritdoc/>
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public async Task DisposeAsync()
+    {
+        foreach (var process in _processes)
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+            process.Dispose();
+        }
+
+        _files.Dispose();
+    }
+
+    // A provisioned folder is named after the command that runs in it.
+    private void Start(string owner, params string[] arguments) =>
+        _processes.Add(TestProcess.Start(new ProcessStartInfo(Path.Combine(HotStuffProcess.Folder, "hotstuff"), arguments)
+        {
+            WorkingDirectory = $"{_chain}/{owner}/production/127.0.0.1/{arguments[0]}",
+        }));
+
+    private Task<ProcessResult> RunAsAsync(string client, params string[] arguments) => HotStuffProcess.RunAsync(
+        ["kv", .. arguments, "--genesis", GenesisFile, "--client-key", $"{_chain}/{client}.key", "--grant", $"{_chain}/{client}.grant"]);
+}
