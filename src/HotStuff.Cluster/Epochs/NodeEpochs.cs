@@ -250,6 +250,18 @@ internal sealed class NodeEpochs
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>
     public bool HasOldKey(ReplicaId replica) => _replaced.ContainsKey(replica);
 
+    /// <summary>The identity key that signed a proof; null if it is no longer accepted, and empty if only past epochs list it.</summary>
+    public string? KeyOf(IdentityProof proof)
+    {
+        if (!VerifyPeer(proof.Replica, proof.Statement, proof.Signature))
+            return null;
+        EpochConfiguration?[] epochs = [_current, Known.Chain.Latest, _certified?.Latest, _next, Known.Next];
+        return Array.Find(epochs, epoch => Accepts(epoch?.Identities) || Accepts(epoch?.ObserverIdentities))
+            ?.FindNode(proof.Replica)?.IdentityKey ?? "";
+
+        bool Accepts(IIdentityKeys? keys) => keys?.Verify(proof.Replica, proof.Statement.Span, proof.Signature) == true;
+    }
+
     public (CurrentEpoch Current, Replica Replica) Begin() => Factory.Create(_current.Epoch, _store.WasStoppedCleanly, isStart: true);
 
     /// <summary>Enters an epoch and returns the replicas with new identity keys.</summary>

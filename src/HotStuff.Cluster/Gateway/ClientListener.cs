@@ -49,7 +49,7 @@ public sealed class ClientListener : IAsyncDisposable
         _listener = listener;
         _connections = new(options.MaxConnections, one => !one.IsBusy && one.Idle >= MinIdle, one => one.End(ClientDisconnect.MadeRoom))
         {
-            IsClosing = one => one.IsEnding,
+            IsExempt = one => one.IsEnding,
             Runtime = options.Runtime,
         };
         _credit = new SharedCredit(options.MaxQueuedBytesInAll);

@@ -94,5 +94,6 @@ internal static class NodeStartup
                 MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
             },
             loggers,
-            epochs.Known.Observers);
+            epochs.Known.Observers,
+            epochs.KeyOf);
 }

@@ -196,8 +196,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             return default;
         }
 
-        if (message.LinkToken is not null)
-            frame.Source?.Prove(message.From);
+        if (message.LinkToken is not null && frame.Source is { Peer: null } && _peers.Find(message.From)!.Identity is { } identity)
+            frame.Source.Prove(identity);
         // The gate has applied this rule only if the connection was already authenticated.
         if (_peers.Find(message.From)!.IsObserver && !ObserverNodeGate.Allows(frame.Manifest, frame.Size))
             return default;

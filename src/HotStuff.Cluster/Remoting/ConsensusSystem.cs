@@ -69,9 +69,15 @@ public static class ConsensusSystem
         Func<int> maxFrameBytes,
         Func<Func<Address, ReplicaId?>, ReplicaSecurity>? secure,
         IReadOnlyList<string>? loggers,
-        Func<ObserverNodes>? observers = null)
+        Func<ObserverNodes>? observers = null,
+        Func<IdentityProof, string?>? keyOf = null)
     {
-        var gate = new PeerGateSetup(peers) { MaxFrameBytes = maxFrameBytes, Observers = observers ?? (() => ObserverNodes.None) };
+        var gate = new PeerGateSetup(peers)
+        {
+            MaxFrameBytes = maxFrameBytes,
+            Observers = observers ?? (() => ObserverNodes.None),
+            KeyOf = keyOf ?? (_ => ""),
+        };
         var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate);
         var config = Config(settings, self, largest, loggers);
         if (secure is not null)

@@ -15,6 +15,9 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     /// <summary>Messages per heartbeat interval before authentication: enough to authenticate, too few to starve peers.</summary>
     public const int MaxUnauthenticated = 1000;
 
+    /// <summary>The frame limit until the handshake, which holds little more than a host name.</summary>
+    public const int MaxHandshakeBytes = 4096;
+
     // Limits the sender's actor path, whose memory the mailbox does not count. The other envelope fields have fixed lengths.
     private const int MaxSenderBytes = 1024;
 
@@ -27,18 +30,21 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     private long _heard = gate.Time.GetTimestamp();
     private int _strikes;
     private int _unauthenticated;
-    private ReplicaId _peer;
-    private volatile bool _isAuthenticated;
+    private ReplicaId? _claimed;
+    private volatile Identity? _identity;
     private volatile bool _isOver;
 
     /// <summary>The claimed address; null before the handshake.</summary>
     public Address? Origin { get; private set; }
 
-    public bool IsAuthenticated => _isAuthenticated;
+    /// <summary>The host that the connection really comes from.</summary>
+    public string? Host => connection.RemoteAddress.Host;
 
-    public ReplicaId? Peer => _isAuthenticated ? _peer : null;
+    public bool IsAuthenticated => _identity is not null;
 
-    private bool IsOfObserver => Peer is { } peer && gate.Setup.Observers().Contains(peer);
+    public ReplicaId? Peer => _identity?.Proof.Replica;
+
+    public bool HasSameKeyAs(InboundConnection other) => Peer == other.Peer && _identity?.Key == other._identity?.Key;
 
     public void Notify(IHandleEvent ev)
     {
@@ -48,7 +54,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
                 break;
             // Another epoch may allow this length, so it does not count as a violation.
             case InboundPayload payload when payload.Payload.Length > gate.Setup.MaxFrameBytes():
-                gate.Log.Refuse(TransportRefusal.FrameLength, connection.RemoteAddress);
+                gate.Log.Refuse(TransportRefusal.FrameLength, connection.RemoteAddress, peer: Peer);
                 break;
             case InboundPayload payload:
                 Volatile.Write(ref _heard, gate.Time.GetTimestamp());
@@ -57,12 +63,12 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
                 break;
             case Disassociated:
                 _isOver = true;
-                gate.Forget(this);
+                gate.Inbound.Remove(this);
                 break;
         }
     }
 
-    /// <summary>Sends a heartbeat, or closes the connection after a handshake or idle timeout.</summary>
+    /// <summary>Sends a heartbeat, or closes the connection after a timeout, or if its address or key is no longer a peer's.</summary>
     public void Tick(TimeSpan handshake, TimeSpan timeout)
     {
         if (_isOver)
@@ -70,30 +76,29 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         var hasHandshake = Volatile.Read(ref _originPath) is not null;
         if (gate.Time.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : _since) > (hasHandshake ? timeout : handshake))
             Refuse(TransportRefusal.Silent);
-        // A removed observer would otherwise believe that it still follows an idle chain.
-        else if (hasHandshake && IsOfObserver && !gate.IsPeer(Origin!))
-            Refuse(TransportRefusal.NotAPeer);
+        else if (hasHandshake && (!gate.IsStillAt(Origin!, _claimed) || gate.HasLapsed(_identity?.Proof)))
+            Refuse(TransportRefusal.NotAPeer, "uses a key or an address that is no longer a peer's: closed its connection");
         else if (hasHandshake)
             connection.Write(AkkaFrameWriter.Heartbeat);
         Volatile.Write(ref _unauthenticated, 0);
     }
 
-    public void Prove(ReplicaId peer)
+    public void Prove(IdentityProof proof)
     {
-        if (_isAuthenticated)
+        if (Peer is { } peer && peer != proof.Replica)
             return;
-        _peer = peer;
-        _isAuthenticated = true;
+        _identity = new Identity(proof, gate.Setup.KeyOf(proof));
         (connection as SocketConnection)?.Trust();
-        if (IsOfObserver)
-            gate.LimitConnectionsOf(peer);
+        gate.Inbound.LimitKeyOf(this);
     }
 
-    public void Refuse(TransportRefusal reason)
+    public void Refuse(TransportRefusal reason) => Refuse(reason, problem: null);
+
+    public void Refuse(TransportRefusal reason, string? problem)
     {
         if (_isOver)
             return;
-        gate.Log.Refuse(reason, connection.RemoteAddress);
+        gate.Log.Refuse(reason, connection.RemoteAddress, problem, Peer);
         if (reason is < TransportRefusal.Recipient or TransportRefusal.Displaced || Interlocked.Increment(ref _strikes) >= MaxStrikes)
             End();
     }
@@ -122,15 +127,14 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 
     private TransportRefusal? Handshake(Address origin)
     {
+        _claimed = gate.Setup.ReplicaAt(origin);
         // A certificate binds the connection to one replica for its whole life.
-        var peer = (connection as SocketConnection)?.Peer;
-        if (!gate.IsPeer(origin) || (peer is { } replica && gate.Setup.ReplicaAt(origin) != replica))
+        if (!gate.IsPeer(origin) || (IsAuthenticated && _claimed != Peer))
             return TransportRefusal.NotAPeer;
-        if (peer is not null)
-            Prove(peer.Value);
+        (connection as SocketConnection)?.MaxFrameBytes = int.MaxValue;
         Origin = origin;
         Volatile.Write(ref _originPath, Encoding.UTF8.GetBytes(PeerGate.PathOf(origin) + "/"));
-        gate.MakeRoom(origin);
+        gate.Inbound.LimitClaimsOf(origin);
         connection.Write(gate.Handshake);
         return null;
     }
@@ -143,7 +147,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
             return TransportRefusal.Sender;
         if (frame.SerializerId != WireSerializer.WireIdentifier || Known(frame.Manifest.Span) is not { } manifest)
             return TransportRefusal.Payload;
-        if (!_isAuthenticated && Interlocked.Increment(ref _unauthenticated) > MaxUnauthenticated)
+        if (!IsAuthenticated && Interlocked.Increment(ref _unauthenticated) > MaxUnauthenticated)
         {
             gate.Log.Refuse(TransportRefusal.Unproven, connection.RemoteAddress);
             return null;
@@ -162,7 +166,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         if (Known(Fragments.ManifestOf(fragment)) is not { } manifest || manifest == Manifests.Fragment)
             return TransportRefusal.Payload;
         // Unauthenticated senders must not be able to make this replica buffer fragments.
-        if (_isAuthenticated && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
+        if (IsAuthenticated && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
             gate.Deliver(new InboundFrame(manifest, message) { Source = this });
         return null;
     }
@@ -181,9 +185,11 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     private void End()
     {
         _isOver = true;
-        gate.Forget(this);
+        gate.Inbound.Remove(this);
         connection.Disassociate("the connection is closed", Akka.Event.NoLogger.Instance);
     }
+
+    private sealed record Identity(IdentityProof Proof, string? Key);
 }
 
 /// <summary>A frame's connection, for feedback after verification. Thread-safe.</summary>
@@ -195,6 +201,6 @@ internal interface IFrameSource
     /// <summary>Counts a violation. Repeated violations close the connection.</summary>
     void Refuse(TransportRefusal reason);
 
-    /// <summary>Marks the connection as authenticated.</summary>
-    void Prove(ReplicaId peer);
+    /// <summary>Marks the connection as authenticated. A later proof of the same replica replaces the earlier one.</summary>
+    void Prove(IdentityProof proof);
 }

@@ -14,9 +14,6 @@ internal sealed class ObserverNodeGate(TimeProvider time)
     /// <summary>The further frames per second of each observer, for its handshakes and a full window of requests.</summary>
     public const int OwnPerSecond = 80;
 
-    /// <summary>Authenticated connections are never evicted to make room for others, so an observer may not open many.</summary>
-    public const int MaxConnections = 2;
-
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();

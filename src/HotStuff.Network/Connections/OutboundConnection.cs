@@ -11,6 +11,7 @@ namespace HotStuff.Network;
 /// </summary>
 internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate, Address peer) : FilteredConnection(below)
 {
+    private ReplicaId? _replica;
     private bool _hasHandshake;
 
     private bool IsStranger => Below is SocketConnection { IsStranger: true };
@@ -60,12 +61,20 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             Close();
     }
 
+    /// <summary>Otherwise a former peer could keep receiving the messages for its successor, just by sending heartbeats.</summary>
+    public void CloseIfFormerPeer()
+    {
+        if (!gate.IsStillAt(peer, _replica) || gate.HasLapsed((Below as SocketConnection)?.Proof))
+            Close();
+    }
+
     protected override bool Admits(ReadOnlyMemory<byte> bytes)
     {
         switch (AkkaFrame.TryParse(bytes))
         {
             case { Kind: AkkaFrameKind.Associate } frame when !_hasHandshake && frame.Origin!.Equals(peer):
                 _hasHandshake = true;
+                _replica = gate.Setup.ReplicaAt(peer);
                 gate.Links.Add(peer, this);
                 return true;
             case { Kind: AkkaFrameKind.Heartbeat } when _hasHandshake:

@@ -22,7 +22,8 @@ internal sealed class PeerConnections
         Counters = TransportCounters.Of(system);
         CatchUp = new CatchUpClock(Runtime.Time);
         Log = new RefusalLog(system, Runtime.Time);
-        _connections = new(MaxConnections, connection => !connection.IsTrusted, Evict) { IsClosing = connection => connection.IsClosing };
+        // The gate limits trusted connections per key. They do not count here, so every peer has room however low the limit is.
+        _connections = new(MaxConnections, _ => true, Evict) { IsExempt = connection => connection.IsClosing || connection.IsTrusted };
     }
 
     public HostRuntime Runtime { get; }
@@ -48,6 +49,9 @@ internal sealed class PeerConnections
 
     public int Count => _connections.Count;
 
+    /// <summary>Closing connections do not count against the limit, so they may wait for unsent frames only while there are few.</summary>
+    public bool MayLinger => Count < 2 * MaxConnections;
+
     /// <summary>Starts serving a connection that this replica has opened.</summary>
     public SocketConnection AddOutbound(SecuredConnection secured, Address local, Address remote, System.Net.Sockets.Socket? socket)
     {
@@ -57,17 +61,10 @@ internal sealed class PeerConnections
         return connection;
     }
 
-    /// <summary>Serves an accepted connection until it ends, or rejects it if there are too many.</summary>
+    /// <summary>Serves an accepted connection until it ends. At the limit it evicts an unauthenticated one.</summary>
     public Task ServeInboundAsync(IAssociationEventListener listener, SecuredConnection secured, Address local, Address remote)
     {
-        // Closing connections linger and do not count against the limit. So also limit all connections, including those, to twice as many.
-        var isCrowded = _connections.Count >= 2 * MaxConnections && _connections.Open.Count() < MaxConnections;
-        if (isCrowded || !_connections.TryMakeRoom())
-        {
-            Log.Refuse(TransportRefusal.TooManyConnections, remote);
-            return secured.Stream!.DisposeAsync().AsTask();
-        }
-
+        _connections.TryMakeRoom((open, _) => Eviction.OldestOfBusiestHost(open, other => other.RemoteAddress.Host));
         var connection = Add(new SocketConnection(secured, local, remote, this));
         listener.Notify(new InboundAssociation(connection));
         return connection.RunAsync();

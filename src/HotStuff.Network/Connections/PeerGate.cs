@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
@@ -39,6 +38,9 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
 
     public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
 
+    /// <summary>The public key that signed a proof; null if that key is no longer accepted.</summary>
+    public Func<IdentityProof, string?> KeyOf { get; init; } = _ => "";
+
     public Action Changed { get; set; } = () => { };
 }
 
@@ -52,16 +54,11 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
 /// </remarks>
 internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
-    /// <summary>Limit of unauthenticated connections per claimed replica.</summary>
-    public const int MaxUnauthenticated = 8;
-
-    private readonly ConcurrentDictionary<InboundConnection, long> _inbound = new();
     private readonly ObserverNodeGate _observers = new(RuntimeSetup.Of(system).Time);
     private readonly MailboxDrops _drops = MailboxDrops.Of(system);
     private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
     private ICancelable? _ticking;
     private IActorRef? _entry;
-    private long _accepted;
 
     public PeerGateSetup Setup { get; } = PeerGateSetup.Of(system) ?? new PeerGateSetup([]);
 
@@ -71,9 +68,7 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
 
     public ReadOnlyMemory<byte> EntryPath { get; private set; }
 
-    /// <summary>The accepted connections, oldest first.</summary>
-    private IEnumerable<InboundConnection> Inbound =>
-        _inbound.Select(entry => (Link: entry.Key, Number: entry.Value)).OrderBy(entry => entry.Number).Select(entry => entry.Link);
+    public InboundConnections Inbound { get; } = new();
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
@@ -105,7 +100,19 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         if (ev is not InboundAssociation inbound)
             return;
         var link = new InboundConnection(inbound.Association, this);
-        _inbound[link] = Interlocked.Increment(ref _accepted);
+        Inbound.Add(link);
+        if (inbound.Association is SocketConnection socket)
+        {
+            socket.MaxFrameBytes = InboundConnection.MaxHandshakeBytes;
+            if (socket.Proof is { } certificate)
+                link.Prove(certificate);
+        }
+        else
+        {
+            // Only the socket transport applies this limit itself.
+            Inbound.LimitUnauthenticated(Config.GetInt("max-connections"));
+        }
+
         inbound.Association.ReadHandlerSource.SetResult(link);
     }
 
@@ -113,22 +120,12 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
 
     public bool IsPeer(Address address) => _peers.Contains(address);
 
-    public void Forget(InboundConnection link) => _inbound.TryRemove(link, out _);
+    /// <summary>Whether an address still belongs to the replica that had it when a connection began.</summary>
+    public bool IsStillAt(Address address, ReplicaId? replica) => replica is not null && Setup.ReplicaAt(address) == replica;
 
-    /// <summary>Evicts the oldest excess unauthenticated connection, so impostors cannot lock a replica out.</summary>
-    public void MakeRoom(Address origin)
-    {
-        var unauthenticated = Inbound.Where(link => !link.IsAuthenticated && origin.Equals(link.Origin)).ToList();
-        if (unauthenticated.Count > MaxUnauthenticated)
-            unauthenticated[0].Refuse(TransportRefusal.Displaced);
-    }
-
-    /// <summary>Closes an observer's oldest connections, after it has authenticated another one.</summary>
-    public void LimitConnectionsOf(ReplicaId observer)
-    {
-        foreach (var old in Inbound.Where(link => link.Peer == observer).SkipLast(ObserverNodeGate.MaxConnections).ToList())
-            old.Refuse(TransportRefusal.Displaced);
-    }
+    /// <summary>Whether the key of a connection no longer belongs to a peer. Call it once per heartbeat.</summary>
+    public bool HasLapsed(IdentityProof? proof) =>
+        proof is not null && (!Setup.Peers.Any(peer => peer.Replica == proof.Replica) || proof.HasLapsed(Setup.KeyOf));
 
     /// <summary>
     /// Whether a frame of an authenticated peer may be delivered. An honest observer sends certificates like any replica, so dropping those
@@ -163,7 +160,8 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
 
     private void Tick(TimeSpan handshake, TimeSpan timeout)
     {
-        foreach (var link in Inbound)
+        foreach (var link in Inbound.All)
             link.Tick(handshake, timeout);
+        Links.CloseFormerPeers();
     }
 }

@@ -87,6 +87,13 @@ internal sealed class OutboundConnections : IExtension
             link.Reconsider();
     }
 
+    public void CloseFormerPeers()
+    {
+        // The dictionary's own order differs from run to run, which a simulation must not.
+        foreach (var link in _connected.ToArray().OrderBy(link => link.Key.Host, StringComparer.Ordinal).ThenBy(link => link.Key.Port))
+            link.Value.CloseIfFormerPeer();
+    }
+
     public void Remove(Address peer, OutboundConnection link)
     {
         if (_connected.TryRemove(new((peer.Host, peer.Port), link)))

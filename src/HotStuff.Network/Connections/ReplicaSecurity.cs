@@ -11,11 +11,11 @@ namespace HotStuff.Network;
 
 /// <summary>Result of securing a connection.</summary>
 /// <param name="Stream">Null if rejected.</param>
-/// <param name="Peer">The replica authenticated by certificate, if any.</param>
+/// <param name="Proof">The signature in the peer's certificate, if it is valid.</param>
 /// <param name="Refusal">The reason to count.</param>
 /// <param name="Problem">Log text to follow the remote address.</param>
 internal readonly record struct SecuredConnection(
-    Stream? Stream, ReplicaId? Peer = null, TransportRefusal Refusal = default, string? Problem = null)
+    Stream? Stream, IdentityProof? Proof = null, TransportRefusal Refusal = default, string? Problem = null)
 {
     /// <summary>Whether the remote key is unknown, perhaps from a later epoch. Such a connection gets no commands.</summary>
     public bool IsStranger { get; init; }
@@ -99,7 +99,10 @@ internal sealed class ReplicaSecurity(
 
     private SecuredConnection Of(Stream stream, CertificateCheck check) => check.IsStranger && AdmitsMembersOnly
         ? Refused(TransportRefusal.Certificate, check.Problem!)
-        : new SecuredConnection(stream, check.Replica, TransportRefusal.Certificate, check.Problem) { IsStranger = check.IsStranger };
+        : new SecuredConnection(stream, ProofIn(check), TransportRefusal.Certificate, check.Problem) { IsStranger = check.IsStranger };
+
+    private static IdentityProof? ProofIn(CertificateCheck check) =>
+        check.Accepted is { } accepted ? new IdentityProof(accepted.Replica, accepted.Statement, accepted.Signature) : null;
 
     private bool MayBePlain(Socket socket) => mode switch
     {

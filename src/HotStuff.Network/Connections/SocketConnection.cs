@@ -31,10 +31,11 @@ internal sealed class SocketConnection : ConnectionHandle
         : base(local, remote)
     {
         _stream = secured.Stream!;
-        Peer = secured.Peer;
+        Proof = secured.Proof;
         IsStranger = secured.IsStranger;
         _owner = owner;
-        _reader = new FrameReader(PrefixUpTo(owner.MaxFrameBytes), owner.CurrentMaxBytes);
+        _reader = new FrameReader(
+            PrefixUpTo(owner.MaxFrameBytes), () => Math.Min(MaxFrameBytes, owner.CurrentMaxBytes?.Invoke() ?? int.MaxValue));
         _sender = new PeerSendQueue(owner.MaxQueuedBytes, PieceBytes, owner.Counters, owner.CatchUp, owner.Runtime.Time)
         {
             AcceptsOneOversized = true,
@@ -47,12 +48,15 @@ internal sealed class SocketConnection : ConnectionHandle
     /// <summary>The socket of a connection that this replica opened.</summary>
     public Socket? Socket { get; init; }
 
-    /// <summary>The replica authenticated by certificate, if any.</summary>
-    public ReplicaId? Peer { get; }
+    /// <summary>The signature in the peer's certificate, if it is valid.</summary>
+    public IdentityProof? Proof { get; }
+
+    /// <summary>Longer frames are skipped without buffering. Set it before reading starts, or while handling a frame.</summary>
+    public int MaxFrameBytes { get; set; } = int.MaxValue;
 
     public bool IsStranger { get; }
 
-    /// <summary>Whether the connection is exempt from eviction: outbound or authenticated.</summary>
+    /// <summary>Whether the connection is exempt from the transport's limit: outbound or authenticated.</summary>
     public bool IsTrusted => _isTrusted;
 
     public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
@@ -148,7 +152,7 @@ internal sealed class SocketConnection : ConnectionHandle
     {
         _sender.Complete();
         // The wait times out if the peer is not reading.
-        if (WaitingBytes > 0)
+        if (WaitingBytes > 0 && _owner.MayLinger)
             await Task.WhenAny(_sending, Task.Delay(Linger, _owner.Runtime.Time));
         await _stream.DisposeAsync();
         _owner.Forget(this);

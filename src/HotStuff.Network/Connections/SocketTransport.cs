@@ -23,7 +23,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerConnections _connections;
     private readonly ReplicaSecurity? _security;
-    private readonly ConnectionLimit<Socket> _securing;
+    private readonly ConnectionLimit<Securing> _securing;
     private readonly CancellationTokenSource _stopping = new();
 
     // For measurements. The delays to the locations are in milliseconds. Replica i is at location i modulo the number of locations.
@@ -49,7 +49,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         _connections = new PeerConnections(system, config) { Slowed = Slowed };
         MaximumPayloadBytes = _connections.MaxFrameBytes;
         _security = system.Settings.Setup.Get<ReplicaSecurity>().GetOrElse(null!);
-        _securing = new(_connections.MaxConnections, _ => true, socket => socket.Dispose());
+        _securing = new(_connections.MaxConnections, _ => true, pending => pending.Socket.Dispose());
     }
 
     internal int Connections => _connections.Count;
@@ -162,21 +162,29 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         finally
         {
-            _securing.Remove(socket);
             socket.Dispose();
         }
     }
 
-    /// <summary>Secures a connection within the timeout. At the limit, evicts the oldest pending one.</summary>
+    /// <summary>Secures a connection within the timeout. At the limit, evicts a pending one.</summary>
     private async Task<SecuredConnection> SecureAsync(ReplicaSecurity security, Socket socket, NetworkStream stream, Address remote)
     {
-        _securing.TryMakeRoom();
-        _securing.Add(socket);
-        using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
-        var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
-        _securing.Remove(socket);
-        if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
-            Log.Refuse(secured.Refusal, remote, problem);
-        return secured;
+        var pending = new Securing(socket, remote.Host);
+        _securing.TryMakeRoom((open, _) => Eviction.OldestOfBusiestHost(open, other => other.Host));
+        _securing.Add(pending);
+        try
+        {
+            using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
+            var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
+            if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
+                Log.Refuse(secured.Refusal, remote, problem);
+            return secured;
+        }
+        finally
+        {
+            _securing.Remove(pending);
+        }
     }
+
+    private sealed record Securing(Socket Socket, string? Host);
 }

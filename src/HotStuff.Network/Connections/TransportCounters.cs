@@ -16,7 +16,7 @@ public enum TransportRefusal
     /// <summary>An invalid Akka.Remote frame. Disconnects.</summary>
     Malformed,
 
-    /// <summary>A handshake from an unknown or unexpected validator. Disconnects.</summary>
+    /// <summary>A handshake from an unknown or unexpected validator, or a connection of a former peer. Disconnects.</summary>
     NotAPeer,
 
     /// <summary>
@@ -45,7 +45,7 @@ public enum TransportRefusal
     /// <summary>An invalid signature.</summary>
     Forged,
 
-    /// <summary>A newer connection evicted a replica's oldest unauthenticated one, or an observer's oldest one.</summary>
+    /// <summary>A newer connection evicted one of the same key, or an unauthenticated one that claimed the same replica.</summary>
     Displaced,
 
     /// <summary>An unauthenticated connection exceeded its rate limit. Only the message is dropped.</summary>

@@ -23,7 +23,10 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 
     public UInt128? Nonce { get; set; }
 
-    public bool IsAuthenticated { get; private set; }
+    /// <summary>The signature of the latest handshake.</summary>
+    public IdentityProof? Identity { get; private set; }
+
+    public bool IsAuthenticated => Identity is not null;
 
     /// <summary>
     /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
@@ -66,9 +69,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
         _challenged = false;
     }
 
-    public void Prove(LinkProof proof)
+    public void Prove(LinkProof proof, IdentityProof identity)
     {
-        (IsAuthenticated, IsDisconnected, Expected, Instance, Nonce, Rival) = (true, false, proof.Token, proof.Instance, null, null);
+        (Identity, IsDisconnected, Expected, Instance, Nonce, Rival) = (identity, false, proof.Token, proof.Instance, null, null);
         RivalSource = null;
         Features = proof.Features;
     }
@@ -96,6 +99,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     public PeerLink Describe() => new(Address, Target, IsAuthenticated, Expected, OwnToken)
     {
         IsDisconnected = IsDisconnected,
+        Identity = Identity,
         Features = Features,
         IsObserver = IsObserver,
     };

@@ -122,7 +122,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             link.Renew();
             isNews |= link.Miss();
             // Reconnect at once: after a machine pause there may be no other traffic.
-            if (!link.IsAuthenticated || link.IsDisconnected || link.Nonce is not null
+            if (link.Identity is not { IsOutdated: false } || link.IsDisconnected || link.Nonce is not null
                 || !_setup.IsConnected(link.Target) || _setup.HasOldKey(peer))
                 Challenge(link);
         }
@@ -191,7 +191,9 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             return;
         }
 
-        proof.Source?.Prove(proof.From);
+        // Copy the signature, which would keep its whole frame in memory.
+        var identity = new IdentityProof(proof.From, StatementOf(proof), new Signature(proof.Signature.Bytes.ToArray()));
+        proof.Source?.Prove(identity);
 
         var isNew = !link!.IsAuthenticated || link.Instance != proof.Instance;
         // A connection belongs to one process, so a challenge that came over the same connection was an old one of that process.
@@ -200,7 +202,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             _log.Info("{0} at {1} has proved its identity", proof.From, HostNames.WithPort(link.Address.Host, link.Address.Port));
         else if (!isSameProcess && link.Rival is { } rival && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival)))
             _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", proof.From);
-        link.Prove(proof);
+        link.Prove(proof, identity);
         Publish();
     }
 
@@ -209,9 +211,10 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         : proof.To != Me ? LinkRefusal.WrongRecipient
         : link.Nonce != proof.Nonce ? LinkRefusal.UnknownNonce
         : !link.MayCheck() ? LinkRefusal.TooMany
-        : _setup.Verify(proof.From, SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance), proof.Signature)
-            ? null
+        : _setup.Verify(proof.From, StatementOf(proof), proof.Signature) ? null
         : LinkRefusal.BadSignature;
+
+    private byte[] StatementOf(LinkProof proof) => SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance);
 
     /// <summary>Sends at most one challenge per interval, reusing the nonce until a proof arrives.</summary>
     private void Challenge(Link link)

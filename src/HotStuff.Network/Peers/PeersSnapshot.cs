@@ -24,6 +24,9 @@ public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven
     /// <summary>Whether the peer never connected or has disconnected.</summary>
     internal bool IsDisconnected { get; init; }
 
+    /// <summary>The signature that covers <see cref="Expected"/>.</summary>
+    internal IdentityProof? Identity { get; init; }
+
     internal LinkFeatures Features { get; init; }
 
     internal bool IsObserver { get; init; }

@@ -17,8 +17,8 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
     /// <summary>The connection with the lowest rank is evicted first. If null, the oldest is evicted first.</summary>
     public Func<T, long>? Rank { get; init; }
 
-    /// <summary>Whether a connection is already closing for a reason other than eviction.</summary>
-    public Func<T, bool> IsClosing { get; init; } = _ => false;
+    /// <summary>Whether a connection does not count against the limit, for example because it is already closing.</summary>
+    public Func<T, bool> IsExempt { get; init; } = _ => false;
 
     public HostRuntime Runtime { get; init; } = HostRuntime.Default;
 
@@ -32,7 +32,7 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
     // Oldest first. The dictionary's own order differs from run to run.
     private IEnumerable<Slot> Slots => _slots.Select(slot => slot.Value).OrderBy(slot => slot.Number);
 
-    private IEnumerable<Slot> OpenSlots => Slots.Where(slot => !slot.IsEvicted && !IsClosing(slot.Connection));
+    private IEnumerable<Slot> OpenSlots => Slots.Where(slot => !slot.IsEvicted && !IsExempt(slot.Connection));
 
     public void Add(T connection) => _slots[connection] = new Slot(connection, Interlocked.Increment(ref _added));
 

@@ -15,7 +15,9 @@ internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, Ident
     public MemberSecret? Secret { get; init; }
 
     /// <summary>The replica named by an accepted certificate; otherwise null.</summary>
-    public ReplicaId? Replica { get; private set; }
+    public ReplicaId? Replica => Accepted?.Replica;
+
+    public ReplicaCertificate? Accepted { get; private set; }
 
     /// <summary>Why the certificate failed, phrased to follow the peer's name; null if valid or not yet received.</summary>
     public string? Problem { get; private set; }
@@ -37,7 +39,7 @@ internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, Ident
         Problem = presented is not null && Secret?.IsKnownBy(presented) == true
             ? WhyTooLate(SelfMadeCertificate.ExpiryOf(presented))
             : WhyNot(stated);
-        Replica = Problem is null ? stated?.Replica : null;
+        Accepted = Problem is null ? stated : null;
         return Problem is null || IsStranger;
     }
 

@@ -497,7 +497,7 @@ public sealed class CryptoActorTests : ActorTests
             Interlocked.Increment(ref _checked);
         }
 
-        public void Prove(ReplicaId peer)
+        public void Prove(IdentityProof proof)
         {
         }
 

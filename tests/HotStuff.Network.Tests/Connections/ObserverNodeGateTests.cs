@@ -75,7 +75,7 @@ public sealed class ObserverNodeGateTests : IAsyncLifetime
     {
         var peer = await RawPeer.ConnectAsync(_nodes[0]);
         await peer.SendAsync(AkkaBytes.Associate(_nodes[1]), AkkaBytes.Message(_nodes[0], manifest: Manifests.LinkProof));
-        (await NextAsync()).Source!.Prove(_nodes[1].Replica);
+        (await NextAsync()).Source!.Prove(new IdentityProof(_nodes[1].Replica, default, default));
         return peer;
     }
 

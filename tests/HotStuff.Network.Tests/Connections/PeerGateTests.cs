@@ -112,7 +112,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         using var attacker = await MeetAsync();
         await attacker.SendAsync(AkkaBytes.Message(Victim));
         var source = (await ReceiveAsync()).Source!;
-        source.Prove(new Consensus.ReplicaId(1));
+        source.Prove(new IdentityProof(new Consensus.ReplicaId(1), default, default));
         for (var i = 0; i < InboundConnection.MaxStrikes; i++)
             source.Refuse(TransportRefusal.Undecodable);
         await attacker.EndedAsync();
@@ -142,9 +142,9 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     {
         using var proven = await MeetAsync();
         await proven.SendAsync(AkkaBytes.Message(Victim));
-        (await ReceiveAsync()).Source!.Prove(new Consensus.ReplicaId(1));
+        (await ReceiveAsync()).Source!.Prove(new IdentityProof(new Consensus.ReplicaId(1), default, default));
         var others = new List<RawPeer>();
-        for (var i = 0; i < PeerGate.MaxUnauthenticated + 3; i++)
+        for (var i = 0; i < InboundConnections.MaxUnauthenticated + 3; i++)
             others.Add(await MeetAsync());
 
         foreach (var oldest in others[..3])

@@ -29,6 +29,18 @@ public sealed class RefusalLogTests : TestKit
     }
 
     [Fact]
+    public void An_authenticated_offender_is_named_once_per_interval_whatever_others_do()
+    {
+        var log = new RefusalLog(Sys, _time);
+        EventFilter.Warning(contains: "r3 at 10.0.0.1:1234").ExpectOne(() =>
+        {
+            log.Refuse(TransportRefusal.Displaced, Somebody);
+            foreach (var peer in (int[])[2, 3, 3, 3])
+                log.Refuse(TransportRefusal.Displaced, Somebody, peer: new Consensus.ReplicaId(peer));
+        });
+    }
+
+    [Fact]
     public void A_line_names_the_cause_where_there_is_more_to_say()
     {
         var log = new RefusalLog(Sys, _time);

@@ -22,7 +22,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     public async Task Replicas_identify_each_other()
     {
         var (near, far) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), Of(1, TlsMode.Required));
-        Assert.Equal((new ReplicaId(1), new ReplicaId(0)), (near.Peer, far.Peer));
+        Assert.Equal((new ReplicaId(1), new ReplicaId(0)), (near.Proof?.Replica, far.Proof?.Replica));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     {
         var (near, far) = await MeetAsync(Of(0, TlsMode.Auto, peer: 1), Of(1, TlsMode.Auto));
         Assert.IsType<NetworkStream>(near.Stream);
-        Assert.Null(far.Peer);
+        Assert.Null(far.Proof?.Replica);
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class ReplicaSecurityTests : IDisposable
             TimeProvider.System);
         var (near, _) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), impostor);
         Assert.True(near.IsStranger);
-        Assert.Null(near.Peer);
+        Assert.Null(near.Proof?.Replica);
     }
 
     [Fact]

@@ -164,7 +164,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Above_the_bound_the_oldest_unauthenticated_connection_is_closed_and_new_ones_are_refused_if_there_is_none()
+    public async Task Above_the_bound_the_oldest_unauthenticated_connection_is_closed_and_authenticated_ones_do_not_count()
     {
         var listening = await _transports.StartAsync();
         var sockets = new List<Socket>();
@@ -180,8 +180,8 @@ public sealed class SocketTransportTests : IAsyncDisposable
 
         accepted.ForEach(side => ((SocketConnection)side.Handle).Trust());
         using var surplus = await LoopbackTransports.ConnectAsync(listening.Address);
-        Assert.Equal(0, await LoopbackTransports.ReadToEndAsync(surplus));
-        Assert.Equal(2, listening.Counters.Refused(TransportRefusal.TooManyConnections));
+        await listening.Accepted.NextAsync();
+        Assert.Equal(1, listening.Counters.Refused(TransportRefusal.TooManyConnections));
         sockets.ForEach(socket => socket.Dispose());
     }
 

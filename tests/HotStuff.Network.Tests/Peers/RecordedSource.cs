@@ -14,5 +14,5 @@ internal sealed class RecordedSource : IFrameSource
 
     public void Refuse(TransportRefusal reason) => Refusals.Add(reason);
 
-    public void Prove(ReplicaId peer) => Peer ??= peer;
+    public void Prove(IdentityProof proof) => Peer ??= proof.Replica;
 }

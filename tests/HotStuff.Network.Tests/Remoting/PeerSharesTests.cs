@@ -117,7 +117,7 @@ public sealed class PeerSharesTests : TestKit
         Take(500);
         Send(connection, "first");
         Send(connection, "second");
-        connection.Prove(new ReplicaId(1));
+        connection.Prove(new IdentityProof(new ReplicaId(1), default, default));
         Send(connection, "third");
         Assert.Equal(["first", "second", "third"], Take(3));
     }
