@@ -208,6 +208,59 @@ public sealed class ClientRightsTests
         Assert.Null(ClientGrant.TryDecode((byte[])[2, .. grant[1..]]));
     }
 
+    [Fact]
+    public void The_check_before_ordering_denies_what_execution_denies_in_the_same_words()
+    {
+        var forged = ClientGrant.Create(Make.Chain, Authority, Alice, "alice", ClientRights.Write, "", Now, bytes => Sign(Bob, bytes));
+        AssertDenied(Put("a"), isFinal: false);
+        AssertDenied(Use(forged));
+        AssertDenied(Use(Grant(ClientRights.Write, expiry: Now.AddDays(-1))));
+        AssertDenied(Use(Grant(ClientRights.Write, authority: OtherAuthority)));
+        AssertDenied(Use(Grant(ClientRights.Write), key: Bob));
+        AssertDenied(Use(Grant(ClientRights.Write), session: 2));
+        AssertDenied([.. Use(Grant(ClientRights.Write)), 0]);
+        Assert.Null(Denial(Use(Grant(ClientRights.Read))));
+        AssertDenied(Put("a"), isFinal: false);
+        AssertDenied(RightsCommand.Revoke(Bob), isFinal: false);
+        Assert.Null(Denial(Use(Grant(ClientRights.Write | ClientRights.Administer))));
+        Assert.Null(Denial(RightsCommand.Revoke(Alice)));
+        AssertDenied(Put("a"));
+
+        void AssertDenied(byte[] command, bool isFinal = true)
+        {
+            var verdict = Check(command);
+            Assert.Equal((RightsOutcome.Denied, Denial(command), isFinal), (verdict.Outcome, verdict.Reason, verdict.IsFinal));
+        }
+    }
+
+    [Fact]
+    public void A_presentation_admits_only_what_its_grant_allows_and_the_check_stores_nothing()
+    {
+        var reader = Use(Grant(ClientRights.Read));
+
+        Assert.Equal(RightsOutcome.Allowed, Check(reader, reader, KeyValueCommand.Get("a"u8)).Outcome);
+        Assert.Equal(RightsOutcome.Allowed, Check(Use(Grant(ClientRights.Write)), Put("a")).Outcome);
+        Assert.Equal(RightsOutcome.PartlyDenied, Check(reader, Put("a")).Outcome);
+        Assert.Equal(RightsOutcome.PartlyDenied, Check(reader, [.. reader, .. reader]).Outcome);
+        Assert.Equal(RightsOutcome.Denied, Check(KeyValueCommand.Get("a"u8)).Outcome);
+        Assert.Equal(0, _state.Sessions);
+    }
+
+    [Fact]
+    public void A_session_whose_grant_has_expired_may_only_present_a_new_one()
+    {
+        Assert.Null(Denial(Use(Grant(ClientRights.Write))));
+        Assert.Equal(RightsOutcome.MayWrite, Check(Put("a")).Outcome);
+
+        _state.Execute(At(Now.AddDays(2)));
+
+        Assert.Equal(RightsOutcome.Denied, Check(Put("a")).Outcome);
+        Assert.Equal(RightsOutcome.Denied, Check(Use(Grant(ClientRights.Write))).Outcome);
+        Assert.Equal(RightsOutcome.Allowed, Check(Use(Grant(ClientRights.Write, expiry: Now.AddDays(3))), Put("a")).Outcome);
+    }
+
+    private RightsVerdict Check(params byte[][] commands) => _state.CheckRights(Make.Segment(1, _sequence + 1, commands))!;
+
     private static ReplicatedState StateUnder(ProtocolLimits limits, TimeProvider? clock = null) =>
         new(new KeyValueStore(), limits, Make.Chain, Verify) { Clock = clock };
 

@@ -232,7 +232,9 @@ internal sealed class CommandPipeline : IDisposable
             if (position < 0 || (Format.HasSignedCommands && WireValues.Digest(rejected.Commands) != segment.Commands))
                 return;
             _sender.TryPostpone(segment, link, TimeSpan.Zero);
-            if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
+            if (rejected.Rights is not null)
+                CountLackOfRights(segment, position, rejected, deliveries);
+            else if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
                 SignAgain(segment, position, WireValues.Height(rejected.Height));
             else
                 CountRejection(segment, position, deliveries);
@@ -472,6 +474,27 @@ internal sealed class CommandPipeline : IDisposable
     {
         _heights.Report(position, height);
         _batcher.Identity!.Refresh(segment, height);
+    }
+
+    /// <summary>Ignores lagging replicas, because one of them and f liars could otherwise deny a client that has the rights.</summary>
+    private void CountLackOfRights(PendingSegment segment, int position, Rejected rejected, Deliveries deliveries)
+    {
+        var height = WireValues.Height(rejected.Height);
+        if (WireValues.Epoch(rejected.Rights.Epoch) != _links.Current.Epoch || height < segment.SentAfter)
+            return;
+        _heights.Report(position, height);
+        if (!rejected.Rights.Denied)
+        {
+            CountRejection(segment, position, deliveries);
+            return;
+        }
+
+        // The height does not reveal every lag: a grant's result has none if the replicas had already evicted it.
+        var hasCredentials = _options.Credentials is not null;
+        if (hasCredentials && rejected.Text is RightsCommand.NoGrant && !Begun.IsFaulted)
+            return;
+        _window.VoteDenied(position, segment, rejected.Text, rejected.Rights.Final || !hasCredentials, deliveries);
+        _admission.Admit();
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Text;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -97,6 +98,7 @@ internal sealed class CommandWindow(int capacity, int needed)
 
     public void Attach(PendingSegment segment)
     {
+        segment.SentAfter = Executed;
         for (var i = 0; i < segment.Count; i++)
             SlotOf(segment.FirstSequence + i).Segment = segment;
     }
@@ -177,6 +179,28 @@ internal sealed class CommandWindow(int capacity, int needed)
                 deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, default, default, failure));
                 slot.Owner = null;
             }
+        }
+
+        Advance();
+    }
+
+    /// <summary>Counts a replica's denial of a batch that it has not ordered, and fails the commands once f+1 denials are equal.</summary>
+    /// <remarks>Unless the denial is final, a faulty gateway can keep its copy until an epoch allows it.</remarks>
+    public void VoteDenied(int replica, PendingSegment segment, string reason, bool isFinal, Deliveries deliveries)
+    {
+        (segment.Denials ??= [])[replica] = (reason, isFinal);
+        if (segment.Denials.Values.Count(denial => denial == (reason, isFinal)) < _needed)
+            return;
+
+        var answer = new Answer(CommandStatus.Denied, Encoding.UTF8.GetBytes(reason), default);
+        for (var sequence = Math.Max(Oldest, segment.FirstSequence); sequence < segment.FirstSequence + segment.Count; sequence++)
+        {
+            ref var slot = ref SlotOf(sequence);
+            if (!ReferenceEquals(slot.Segment, segment))
+                continue;
+            (slot.Owner as TaskCompletionSource<CommandResult>)?.TrySetException(Failures.Denied(answer.Result.Span, mayRun: !isFinal));
+            // A sink sees only the failure, which must then leave the outcome open.
+            Decide(ref slot, sequence, answer, isFinal ? ClientFailure.Denied : ClientFailure.SessionExpired, deliveries);
         }
 
         Advance();

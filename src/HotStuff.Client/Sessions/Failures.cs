@@ -25,8 +25,8 @@ internal static class Failures
     public static HotStuffClientException LateGrant() =>
         new(ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time") { MayHaveRun = false };
 
-    public static HotStuffClientException Denied(ReadOnlySpan<byte> reason) =>
-        new(ClientFailure.Denied, $"denied: {Encoding.UTF8.GetString(reason)}");
+    public static HotStuffClientException Denied(ReadOnlySpan<byte> reason, bool mayRun = false) =>
+        new(ClientFailure.Denied, $"denied: {Encoding.UTF8.GetString(reason)}") { MayHaveRun = mayRun };
 
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {

@@ -93,7 +93,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     public void ClearRejections()
     {
         foreach (var segment in _pending)
-            segment.RefusedBy = default;
+            (segment.RefusedBy, segment.Denials) = (default, null);
     }
 
     /// <summary>Retries the batches of earlier epochs at a replica in the client's epoch: its earlier answers no longer count.</summary>
@@ -223,6 +223,12 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
 
     /// <summary>Committee positions that rejected the batch permanently.</summary>
     public ReplicaSet RefusedBy;
+
+    /// <summary>The client's executed height when it sent the batch. A replica below it may not know the session's grant.</summary>
+    public Height SentAfter { get; set; }
+
+    /// <summary>The latest denial of each committee position that would not order the batch; null before the first.</summary>
+    public Dictionary<int, (string Reason, bool IsFinal)>? Denials { get; set; }
 
     public Submit AsRetry() => new() { Segment = Message.Segment, Retry = true };
 }

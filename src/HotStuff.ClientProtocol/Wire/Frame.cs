@@ -194,5 +194,5 @@ internal static class Rejections
     /// more than accepting the commands.
     /// </remarks>
     public static bool IsPostponement(this Rejected rejected) =>
-        rejected.Reason is Rejected.Types.Reason.Overloaded or Rejected.Types.Reason.WindowFull;
+        rejected is { Rights: null, Reason: Rejected.Types.Reason.Overloaded or Rejected.Types.Reason.WindowFull };
 }

@@ -35,7 +35,7 @@ public sealed partial class ExecutorActor
         switch (message)
         {
             case Repeated lookup:
-                _queries.LookUp(lookup.Segment, Sender, ifNotExecuted: lookup);
+                _queries.LookUp(lookup.Segment, Sender, ifNotExecuted: () => lookup);
                 break;
             case ActorIdentity { MessageId: ResultsAcknowledged acknowledged }:
                 OnAcknowledged(acknowledged);

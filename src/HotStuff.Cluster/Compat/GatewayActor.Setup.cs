@@ -23,7 +23,7 @@ public sealed partial class GatewayActor
     private void OnReleasedMessage(object message)
     {
         if (message is ExecutorActor.Repeated notExecuted)
-            _batches.OnNotExecuted(notExecuted.Segment.Key);
+            _batches.OnNotExecuted(notExecuted.Segment.Key, verdict: null);
         else
             Unhandled(message);
     }

@@ -119,7 +119,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case SnapshotActor.PieceTaken:
                 break;
             case LookUpResults lookup:
-                _queries.LookUp(lookup.Segment, Sender, new NotExecuted(lookup.Segment.Key));
+                LookUp(lookup.Segment);
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)));
@@ -179,6 +179,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _blocks.Execute();
         WakeReaders();
     }
+
+    private void LookUp(CommandSegment segment) =>
+        _queries.LookUp(segment, Sender, () => new NotExecuted(segment.Key, State.CheckRights(segment)));
 
     private void WakeReaders()
     {
@@ -281,8 +284,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// </summary>
     internal sealed record LookUpResults(CommandSegment Segment) : IClientTraffic;
 
-    /// <summary>The client table has no results for this batch, so the batch must be ordered.</summary>
-    internal sealed record NotExecuted(SegmentKey Batch);
+    /// <summary>The client table has no results for this batch. The verdict is null on chains without authorities.</summary>
+    internal sealed record NotExecuted(SegmentKey Batch, RightsVerdict? Verdict = null);
 
     /// <summary>A query; the reply is <see cref="Answered"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic

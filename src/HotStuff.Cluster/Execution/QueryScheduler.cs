@@ -44,10 +44,10 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
-    public void LookUp(CommandSegment segment, IActorRef asker, object ifNotExecuted) => Schedule(segment.Client, () =>
+    public void LookUp(CommandSegment segment, IActorRef asker, Func<object> ifNotExecuted) => Schedule(segment.Client, () =>
     {
         var results = state.FindResults(segment);
-        asker.Tell(results is null ? ifNotExecuted : new ExecutorActor.Executed([results]));
+        asker.Tell(results is null ? ifNotExecuted() : new ExecutorActor.Executed([results]));
         backlog.Add(asker, results?.Encoded.Length ?? 0);
     });
 

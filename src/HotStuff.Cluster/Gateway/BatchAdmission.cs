@@ -25,11 +25,12 @@ internal sealed class BatchAdmission
     private readonly KeyValuePair<string, object?> _tag;
     private readonly PendingLimit _pendingLimit;
     private readonly BatchScheduler _scheduler;
+    private readonly DenialBudget _denials;
     private readonly RecentBatches _committed = new();
 
     /// <summary>
-    /// <paramref name="lookUp"/> asks the executor whether a batch has run. Its answer leads to <see cref="Complete"/> or
-    /// <see cref="OnNotExecuted"/>.
+    /// <paramref name="lookUp"/> asks the executor whether a batch has run, or else may run. Its answer leads to
+    /// <see cref="Complete"/> or <see cref="OnNotExecuted"/>.
     /// </summary>
     public BatchAdmission(GatewaySetup setup, ConnectedClients clients, Action<CommandSegment> lookUp)
     {
@@ -39,6 +40,7 @@ internal sealed class BatchAdmission
         _tag = NodeInstruments.Tag(setup.Signer.Replica);
         _pendingLimit = new PendingLimit(setup.MaxPendingCommands, setup.MaxPendingBytes);
         _scheduler = new BatchScheduler(setup.Replicas, setup.Time, Order);
+        _denials = new DenialBudget(setup.Time);
         SetLimits(setup.Limits);
     }
 
@@ -75,16 +77,18 @@ internal sealed class BatchAdmission
         client.Pending.Add(segment.Key, batch);
         // Consensus ignores duplicates, so look up a possible duplicate's result in the client table first.
         // Until the executor has reported the client's highest sequence number, any batch may be a duplicate.
-        if (isRetry || client.HighestExecuted is not { } highest || segment.FirstSequence <= highest || _committed.Contains(segment.Key))
+        var mayBeDuplicate =
+            isRetry || client.HighestExecuted is not { } highest || segment.FirstSequence <= highest || _committed.Contains(segment.Key);
+        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite))
             _lookUp(segment);
         else
             _scheduler.Order(batch);
     }
 
-    /// <summary>Orders a batch after the executor has found no results for it.</summary>
-    public void OnNotExecuted(SegmentKey key)
+    /// <summary>Orders a batch after the executor has found no results for it, unless its sender lacks the rights.</summary>
+    public void OnNotExecuted(SegmentKey key, RightsVerdict? verdict)
     {
-        if (FindPending(key) is not { } batch)
+        if (FindPending(key) is not { } batch || (verdict is not null && !Admit(batch, verdict)))
             return;
         if (!_committed.Contains(key))
         {
@@ -147,6 +151,8 @@ internal sealed class BatchAdmission
                 continue;
             RemovePending(answered);
             RecordLatency(answered);
+            if (answered.IsGrantUnknown && WasAllowed(answered.Segment, results))
+                _denials.Refund(answered.Address, answered.Segment.Encoded.Length);
             if (answered.Connection is { } connection && !recipients.Contains(connection))
                 recipients = [.. recipients, connection];
         }
@@ -168,12 +174,13 @@ internal sealed class BatchAdmission
         }
     }
 
-    /// <summary>Drops the batches that consensus will not order any more.</summary>
+    /// <summary>Drops the batches that consensus will not order any more, and has all rights checked again.</summary>
     public void Sweep()
     {
         var height = _setup.Height.Value;
         foreach (var client in _clients.All)
         {
+            client.MayWrite = false;
             foreach (var batch in client.Pending.Values)
             {
                 var hasExpired = batch.Segment.ValidUntil < height;
@@ -192,6 +199,38 @@ internal sealed class BatchAdmission
     private static void RejectAsOverloaded(ClientConnection connection, CommandSegment segment) =>
         connection.TrySendRejected(segment, RejectReason.Overloaded, "this replica has too many pending commands", RetryAfter);
 
+    private static bool WasAllowed(CommandSegment segment, SegmentResults results)
+    {
+        foreach (var result in results)
+        {
+            if (result.Status != CommandStatus.Executed)
+                return false;
+        }
+
+        return results.Execution?.Commands == segment.BodyDigest;
+    }
+
+    /// <summary>Returns whether a batch may be ordered, and rejects it if it lacks both the rights and the budget.</summary>
+    private bool Admit(GatewayBatch batch, RightsVerdict verdict)
+    {
+        // After reconnecting, a client can send other commands under the same numbers. Those get their own verdict.
+        if (verdict.Commands != batch.Segment.BodyDigest)
+            return false;
+        _clients.Find(batch.Segment.Client)!.MayWrite = verdict.Outcome == RightsOutcome.MayWrite;
+        var isScheduled = batch.Place is not null || batch.Ticket is not null;
+        if (verdict.IsAllowed || isScheduled)
+            return true;
+        if (_denials.TrySpend(batch.Address, batch.Segment.Encoded.Length))
+        {
+            batch.IsGrantUnknown = verdict.Reason is RightsCommand.NoGrant;
+            return true;
+        }
+
+        RemovePending(batch);
+        batch.Connection?.RejectForRights(batch.Segment, verdict);
+        return false;
+    }
+
     /// <summary>
     /// Handles another copy of a pending batch. The copy is charged to its sender and does not extend the batch's timeout.
     /// </summary>
@@ -207,7 +246,8 @@ internal sealed class BatchAdmission
         if (!isSameSize)
             return;
 
-        if (segment.ValidUntil > batch.Segment.ValidUntil)
+        // Other commands would evade the check of rights.
+        if (segment.ValidUntil > batch.Segment.ValidUntil && segment.BodyDigest == batch.Segment.BodyDigest)
             batch.Segment = segment;
         if (batch.IsRetry && !isRetry)
         {

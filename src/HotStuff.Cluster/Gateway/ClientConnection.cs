@@ -162,6 +162,9 @@ public sealed class ClientConnection
 
     internal void RejectAsExpired(CommandSegment segment) => _outbox.RejectAsExpired(segment);
 
+    /// <inheritdoc cref="ClientOutbox.RejectForRights"/>
+    internal void RejectForRights(CommandSegment segment, RightsVerdict verdict) => _outbox.RejectForRights(segment, verdict);
+
     /// <inheritdoc cref="ClientOutbox.TellEpoch"/>
     internal void TellEpoch(Epoch current) => _outbox.TellEpoch(current);
 

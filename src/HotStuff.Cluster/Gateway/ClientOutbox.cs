@@ -25,6 +25,8 @@ internal sealed class ClientOutbox(
     Action checkBacklog,
     Action<ClientDisconnect> disconnect)
 {
+    private const uint RightsRetryMs = 50;
+
     private readonly FrameSender _sender = new(options.MaxQueuedBytes, traffic, credit.Update);
     private long _sentAt = options.TimeProvider.GetTimestamp();
     private AnswerBatcher? _answers;
@@ -95,6 +97,33 @@ internal sealed class ClientOutbox(
 
     public void RejectAsExpired(CommandSegment segment) =>
         TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
+
+    /// <summary>Tells the client why a batch is not ordered, and which state says so.</summary>
+    /// <remarks>
+    /// The reason is all that clients up to 0.3.0 understand. They must end a session that this batch would block. Otherwise they must try
+    /// another replica, because this one may not have executed their grant yet.
+    /// </remarks>
+    public void RejectForRights(CommandSegment segment, RightsVerdict verdict)
+    {
+        throttle.Charge(segment.Encoded.Length);
+        var endsSession = verdict.HasValidGrant || verdict.Outcome == RightsOutcome.SessionExpired;
+        TrySendSigned(FrameType.Rejected, new Rejected
+        {
+            FirstSequence = (ulong)segment.FirstSequence,
+            Count = (uint)segment.Count,
+            Reason = endsSession ? Rejected.Types.Reason.Unknown : Rejected.Types.Reason.Overloaded,
+            Text = verdict.Reason,
+            RetryAfterMs = RightsRetryMs,
+            Height = (ulong)verdict.Height.Number,
+            Commands = WireValues.ToWire(segment.BodyDigest),
+            Rights = new LackingRights
+            {
+                Epoch = (ulong)verdict.Epoch.Number,
+                Denied = verdict.Outcome == RightsOutcome.Denied,
+                Final = verdict.IsFinal,
+            },
+        });
+    }
 
     public bool TrySendAnswer(ExecutorActor.Answered answer)
     {

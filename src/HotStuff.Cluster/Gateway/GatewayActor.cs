@@ -132,7 +132,7 @@ public sealed partial class GatewayActor : UntypedActor
                 OnExecuted(executed);
                 break;
             case ExecutorActor.NotExecuted notExecuted:
-                _batches.OnNotExecuted(notExecuted.Batch);
+                _batches.OnNotExecuted(notExecuted.Batch, notExecuted.Verdict);
                 break;
             case AcknowledgeResults request:
                 Sender.Tell(new ResultsAcknowledged(request.Bytes));

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster.Clients;
 /// <summary>A batch that a gateway has accepted and not yet answered. Times are TimeProvider timestamps.</summary>
 internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, ExecutionScheduler.Client costs, long arrivedAt)
 {
-    /// <summary>The copy that is valid the longest. All copies have the same size.</summary>
+    /// <summary>The copy that is valid the longest. All copies have the same commands.</summary>
     public CommandSegment Segment { get; set; } = segment;
 
     /// <summary>The address whose shares the batch uses.</summary>
@@ -35,6 +35,9 @@ internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, Ex
 
     /// <summary>Null until the batch is admitted.</summary>
     public ExecutionScheduler.Ticket? Ticket { get; set; }
+
+    /// <summary>Whether the batch uses the <see cref="DenialBudget"/> because this replica knew no grant of its session.</summary>
+    public bool IsGrantUnknown { get; set; }
 
     public bool IsOver { get; set; }
 }

@@ -15,6 +15,9 @@ internal sealed class GatewayClient(ClientId id)
 
     public ExecutionScheduler.Client Costs { get; } = new();
 
+    /// <summary>Whether the executor has confirmed the right to write since the last sweep. Batches then need no check.</summary>
+    public bool MayWrite { get; set; }
+
     /// <summary>Null until the executor reports it, since commands from an earlier connection may have run.</summary>
     public long? HighestExecuted { get; set; }
 }

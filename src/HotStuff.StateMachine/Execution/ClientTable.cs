@@ -150,6 +150,9 @@ public sealed class ClientTable
 
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
 
+    /// <summary>Whether the batch's session is unknown, and too old to be opened.</summary>
+    internal bool HasExpired(CommandSegment segment) => !_sessions.ContainsKey(segment.Client) && MayHaveBeenEvicted(segment);
+
     /// <summary>Opens a session that has a grant, without checking any signature. Only for a chain in memory.</summary>
     internal void Admit(ClientId client, ClientGrant grant) => Open(client, new SequenceWindow()).Grant = grant;
 

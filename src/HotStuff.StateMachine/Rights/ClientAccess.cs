@@ -46,8 +46,36 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         {
             [RightsCommand.Use, .. var use] => Use(session, context, use),
             [RightsCommand.Revocation, .. var key] => Revoke(session, context, key),
-            _ => "this command about rights is not known",
+            _ => RightsCommand.Unknown,
         };
+
+    /// <summary>Whether a grant is invalid for a reason that no later block or epoch can undo.</summary>
+    public bool HasEnded(ClientGrant grant, DateTimeOffset? now) => IsRevoked(grant) || now > grant.Expiry;
+
+    /// <summary>Verifies the presentation of a grant. <paramref name="grant"/> is valid only if the result is null.</summary>
+    public string? WhyNotPresent(
+        ClientId session, ClientGrant? earlier, DateTimeOffset? now, ReadOnlySpan<byte> content, out ClientGrant? grant)
+    {
+        grant = content.Length is >= SegmentProof.SignatureSize and <= SegmentProof.SignatureSize + ClientGrant.MaxBytes
+            ? ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray())
+            : null;
+        if (grant is null)
+            return "this is no grant";
+        if (WhyNot(grant, now) is { } denial)
+            return denial;
+        if (IsSeparated && earlier is not null && earlier.Owner != grant.Owner)
+            return "the session already uses a grant of another authority";
+        if (!grant.IsSigned(chain, verify))
+            return "the grant is not signed by the authority that it names, for this chain";
+        return verify(grant.ClientKey.Span, SignedBytes.GrantUse(chain, session, grant.Digest), content[..SegmentProof.SignatureSize])
+            ? null
+            : $"the session does not show that it has the key of {grant.Name}";
+    }
+
+    public string? WhyNotRevoke(ClientGrant? grant, DateTimeOffset? now, ReadOnlySpan<byte> key) => WhyNot(grant, now)
+        ?? (!grant!.Rights.HasFlag(ClientRights.Administer) ? $"{grant.Name} may not revoke rights"
+            : key.Length != SegmentProof.KeySize ? "this is no key"
+            : null);
 
     public string? WhyNotQuery(ClientGrant? grant, DateTimeOffset? now, IStateMachine machine, ReadOnlySpan<byte> query) =>
         WhyNot(grant, now) ?? machine.WhyDenied(grant!, query, isQuery: true);
@@ -113,37 +141,22 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             return WhyNot(used, context.Time);
         if (!MayCheckGrant(session, context.Height))
             return RightsCommand.TooManyGrants;
-        if (content.Length < SegmentProof.SignatureSize || content.Length > SegmentProof.SignatureSize + ClientGrant.MaxBytes
-            || ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray()) is not { } grant)
-        {
-            return "this is no grant";
-        }
-
-        if (WhyNot(grant, context.Time) is { } denial)
-            return denial;
-        if (IsSeparated && session.Grant is { } earlier && earlier.Owner != grant.Owner)
-            return "the session already uses a grant of another authority";
-        if (!grant.IsSigned(chain, verify))
-            return "the grant is not signed by the authority that it names, for this chain";
-        if (!verify(grant.ClientKey.Span, SignedBytes.GrantUse(chain, session.Client, grant.Digest), content[..SegmentProof.SignatureSize]))
-            return $"the session does not show that it has the key of {grant.Name}";
-        session.Grant = grant;
-        return null;
+        var denial = WhyNotPresent(session.Client, session.Grant, context.Time, content, out var grant);
+        if (denial is null)
+            session.Grant = grant;
+        return denial;
     }
 
     private string? Revoke(ClientSession session, in CommandContext context, ReadOnlySpan<byte> key)
     {
-        if (WhyNot(session.Grant, context.Time) is { } denial)
+        if (WhyNotRevoke(session.Grant, context.Time, key) is { } denial)
             return denial;
-        if (!session.Grant!.Rights.HasFlag(ClientRights.Administer))
-            return $"{session.Grant.Name} may not revoke rights";
-        if (key.Length != SegmentProof.KeySize)
-            return "this is no key";
+        var grant = session.Grant!;
         var revoked = _revokedForAll;
-        if (IsSeparated && !_revokedBy.TryGetValue(session.Grant.Owner, out revoked))
-            _revokedBy[session.Grant.Owner] = revoked = new RevokedKeys();
+        if (IsSeparated && !_revokedBy.TryGetValue(grant.Owner, out revoked))
+            _revokedBy[grant.Owner] = revoked = new RevokedKeys();
         if (IsSeparated && revoked.Count >= MaxRevokedByAuthority && !revoked.Contains(key))
-            return $"the authority of {session.Grant.Name} has revoked as many keys as it may: replace the authority's key in a new epoch";
+            return $"the authority of {grant.Name} has revoked as many keys as it may: replace the authority's key in a new epoch";
         revoked.Add(key);
         return null;
     }

@@ -17,6 +17,8 @@ public static class RightsCommand
     /// <summary>Denial when a block or batch exceeds its grant limit.</summary>
     internal const string TooManyGrants = "too many clients begin to use grants at once: try again";
 
+    internal const string Unknown = "this command about rights is not known";
+
     internal const byte Use = 1;
     internal const byte Revocation = 2;
 

@@ -198,8 +198,8 @@ public sealed class ExecutorActorTests : ActorTests
         var scheduler = new QueryScheduler(
             new ReplicatedState(new KeyValueStore(), Samples.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
         for (var i = 0; i < 100; i++)
-            scheduler.LookUp(Counting.Segment(7, 1), TestActor, ifNotExecuted: "flood");
-        scheduler.LookUp(Counting.Segment(8, 1), TestActor, ifNotExecuted: "other");
+            scheduler.LookUp(Counting.Segment(7, 1), TestActor, ifNotExecuted: () => "flood");
+        scheduler.LookUp(Counting.Segment(8, 1), TestActor, ifNotExecuted: () => "other");
 
         scheduler.AnswerNext();
         scheduler.AnswerNext();

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -139,6 +140,55 @@ public sealed class RightsTests : IDisposable
             (ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time"), (failure.Reason, failure.Message));
     }
 
+    [Fact]
+    public async Task Beyond_the_budget_callers_are_denied_without_a_block_and_clients_with_rights_are_served()
+    {
+        await using var nodes = new TestNodes(1, Limits with { MaxSessions = 3, TypedFormat = 2 });
+        await nodes.StartAsync(0);
+        var put = KeyValueCommand.Put("a"u8, "x"u8);
+        const int Budget = DenialBudget.MaxBytesPerAddress / DenialBudget.BatchOverhead;
+        await using var nobody = await nodes.ConnectAsync();
+        for (var i = 0; i < 2 * Budget; i++)
+            await AssertDeniedAsync(nobody.SubmitAsync(put).Soon(), RightsCommand.NoGrant);
+        Assert.InRange(await ExecutedAsync(), 1, Budget);
+
+        await using var reader = await ConnectAsync(Grant(nodes, "reader", "", rights: ClientRights.Read));
+        var credentials = Grant(nodes, "admin", "", rights: ClientRights.Administer);
+        await using var revoked = await ConnectAsync(credentials);
+        await revoked.SubmitAsync(RightsCommand.Revoke(credentials.Grant.ClientKey.Span)).Soon();
+        var executed = await ExecutedAsync();
+        await AssertDeniedAsync(reader.SubmitAsync(put).Soon(), "reader may not write", mayRun: true);
+        await AssertDeniedAsync(revoked.SubmitAsync(put).Soon(), "the rights of admin were revoked");
+        await AssertDeniedAsync(ConnectAsync(Grant(nodes, "late", "", DateTimeOffset.UnixEpoch)), "the rights of late ended");
+        await AssertDeniedAsync(ConnectAsync(Grant(nodes, "early", "", by: _next)), "who gave early its rights is no authority");
+        Assert.Equal(executed, await ExecutedAsync());
+
+        var get = KeyValueCommand.Get("a"u8);
+        await reader.SubmitAsync(get).Soon();
+        await ForgetSessionsAsync(nodes);
+        var evicted = reader.ClientId;
+        await reader.ReadAsync(get).Soon();
+        Assert.NotEqual(evicted, reader.ClientId);
+
+        var current = nodes.Nodes[0].Configuration;
+        var next = nodes.Draft(current, current.Limits with { Authorities = new ClientAuthorities([_next.ToString()]) });
+        Assert.Null(((IOperatedNode)nodes.Nodes[0]).Propose(next));
+        await Eventually.Holds(() => nodes.Nodes[0].Configuration.Epoch == new Epoch(1));
+        await using var writer = await ConnectAsync(Grant(nodes, "writer", "", by: _next));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => writer.SubmitAsync(put).Soon()));
+
+        Task<HotStuffClient> ConnectAsync(ClientCredentials own) => HotStuffClient.ConnectAsync(nodes.ClientOptions with { Credentials = own });
+
+        async Task<long> ExecutedAsync() => (await nodes.StatusAsync())[0]!.CommandsExecuted;
+    }
+
+    private static async Task AssertDeniedAsync(Task request, string reason, bool mayRun = false)
+    {
+        var denied = await Assert.ThrowsAsync<HotStuffClientException>(() => request);
+        Assert.StartsWith($"denied: {reason}", denied.Message);
+        Assert.Equal((ClientFailure.Denied, mayRun), (denied.Reason, denied.MayHaveRun));
+    }
+
     private ProtocolLimits Limits => Samples.Limits with { Authorities = new ClientAuthorities([_authority.ToString()]) };
 
     private static async Task<TestNodes> StartAsync(ProtocolLimits limits)
@@ -151,7 +201,9 @@ public sealed class RightsTests : IDisposable
 
     private string FileOf(string name) => Path.Combine(_directory.FullName, name);
 
-    private ClientCredentials Grant(TestNodes nodes, string name, string scope, DateTimeOffset? expiry = null, ClientKey? by = null)
+    private ClientCredentials Grant(
+        TestNodes nodes, string name, string scope, DateTimeOffset? expiry = null, ClientKey? by = null,
+        ClientRights rights = ClientRights.Read | ClientRights.Write)
     {
         var authority = by ?? _authority;
         var key = ClientKey.Create(FileOf($"{name}-{Guid.NewGuid():N}.key"));
@@ -160,7 +212,7 @@ public sealed class RightsTests : IDisposable
             authority.PublicKey.Span,
             key.PublicKey.Span,
             name,
-            ClientRights.Read | ClientRights.Write,
+            rights,
             scope,
             expiry ?? DateTimeOffset.UtcNow.AddDays(1),
             statement => authority.Sign(statement)));

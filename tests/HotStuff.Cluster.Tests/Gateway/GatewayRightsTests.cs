@@ -1,0 +1,134 @@
+using Akka.Actor;
+using Akka.TestKit;
+using HotStuff.Client.Tests.Support;
+using HotStuff.ClientProtocol;
+using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>A gateway on a chain with authorities; executor and consensus are probes. Two of these batches use up the budget.</summary>
+public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
+{
+    private readonly ManualTime _time = new();
+    private readonly TestProbe _executor;
+    private readonly TestProbe _consensus;
+    private readonly Genesis _genesis;
+    private readonly ReplicaSigner _replica;
+    private readonly ClientSigner _session;
+    private readonly IActorRef _gateway;
+    private ClientListener _listener = null!;
+    private RawClient _client = null!;
+
+    public GatewayRightsTests()
+    {
+        (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
+        (_genesis, var keys) = KeyGenerator.Generate("rights", 4);
+        _replica = keys[0].CreateSigner();
+        _session = ClientSigner.Create(_genesis.ChainId, Height.Genesis);
+        _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(_genesis.ChainId, _replica, 100, 1 << 20, _ => null!).Convert() with
+        {
+            Time = _time,
+            Format = _genesis.Limits.Format,
+            Limits = _genesis.Limits with { Authorities = new ClientAuthorities([_replica.IdentityKey]) },
+        }));
+        _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
+        _gateway.Tell(new ConsensusReady(_consensus));
+    }
+
+    public async Task InitializeAsync()
+    {
+        var signatures = new ClientSignatures(_replica, new MessageVerifier(_genesis), new ClientKeys(), () => Height.Genesis);
+        _listener = await ClientListener.StartAsync(
+            new ClientListenerOptions { Committee = _genesis.Committee, Replica = _replica.Replica, Limits = _genesis.Limits, Signatures = signatures },
+            new GatewayActor.Handler(_gateway));
+        _client = await RawClient.OpenAsync(_listener, _replica.Replica, _genesis.ChainId, _session);
+        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+        _executor.Reply(new ExecutorActor.Highest(_session.Client, 0));
+    }
+
+    public async Task DisposeAsync()
+    {
+        _client.Dispose();
+        await _listener.DisposeAsync();
+        _session.Dispose();
+        _replica.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Beyond_the_budget_an_older_client_is_sent_to_another_gateway_unless_its_session_has_expired(bool hasExpired)
+    {
+        for (var sequence = 1; sequence <= 2; sequence++)
+        {
+            await SubmitAsync(Batch(sequence), RightsOutcome.Denied);
+            await ExecuteAsync(CommandStatus.Denied);
+        }
+
+        await SubmitAsync(Batch(3), hasExpired ? RightsOutcome.SessionExpired : RightsOutcome.Denied);
+
+        var rejected = Rejected.Parser.ParseFrom((await _client.ReceiveAsync(FrameType.Signed, Signed.Parser)).Message);
+        Assert.Equal((!hasExpired, !hasExpired), (rejected.Reason == Rejected.Types.Reason.Overloaded, rejected.Rights.Denied));
+        await SubmitAsync(Batch(4), RightsOutcome.Allowed);
+        Assert.Equal(4, (await ExecuteAsync()).FirstSequence);
+    }
+
+    [Fact]
+    public async Task A_lagging_gateway_gets_its_budget_back_when_the_commands_run()
+    {
+        for (var sequence = 1; sequence <= 4; sequence++)
+        {
+            await SubmitAsync(Batch(sequence), RightsOutcome.Denied);
+            Assert.Equal(sequence, (await ExecuteAsync()).FirstSequence);
+        }
+    }
+
+    [Fact]
+    public async Task A_writer_is_checked_once_a_second()
+    {
+        await SubmitAsync(Batch(1), RightsOutcome.MayWrite);
+        await ExecuteAsync();
+        await _client.SendAsync(Batch(2));
+        await ExecuteAsync();
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await _client.SendAsync(Batch(3));
+
+        Assert.Equal(3, _executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment.FirstSequence);
+    }
+
+    [Fact]
+    public async Task A_verdict_admits_only_the_commands_that_were_checked()
+    {
+        await _client.SendAsync(Batch(1));
+        _executor.ExpectMsg<ExecutorActor.LookUpResults>();
+
+        Answer(Batch(1, bytes: 1), RightsOutcome.Allowed);
+
+        await SubmitAsync(Batch(2), RightsOutcome.Allowed);
+        Assert.Equal(2, (await ExecuteAsync()).FirstSequence);
+    }
+
+    private CommandSegment Batch(long sequence, int bytes = 50_000) =>
+        CommandSegment.Create(_genesis.ChainId, _session, sequence, new Height(100_000), [new byte[bytes]]);
+
+    private async Task SubmitAsync(CommandSegment batch, RightsOutcome outcome)
+    {
+        await _client.SendAsync(batch);
+        Answer(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment, outcome);
+    }
+
+    private void Answer(CommandSegment batch, RightsOutcome outcome) =>
+        _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new RightsVerdict(outcome, batch.BodyDigest, RightsCommand.NoGrant)));
+
+    private async Task<CommandSegment> ExecuteAsync(CommandStatus status = CommandStatus.Executed)
+    {
+        var ordered = _consensus.ExpectMsg<ClientEvent>().Event.Segments.Single();
+        _gateway.Tell(new ExecutorActor.Executed([Results.Of(ordered, status)]));
+        await _client.ReceiveAsync(FrameType.Replies, Replies.Parser);
+        return ordered;
+    }
+}
