@@ -32,7 +32,10 @@ public abstract class ActorTests : TestKit
 
     /// <summary>A link to an authenticated peer, with tokens derived from its index.</summary>
     internal static PeerLink Proven(int peer, IActorRef target) =>
-        new(new PeerAddress(new ReplicaId(peer), "localhost", 1000 + peer), target, Proven: true, Expected: TokenOf(peer), Own: OwnTokenFor(peer));
+        new(new PeerAddress(new ReplicaId(peer), "localhost", 1000 + peer), target, Proven: true, Expected: TokenOf(peer), Own: OwnTokenFor(peer))
+        {
+            Identity = new IdentityProof(new ReplicaId(peer), default, default),
+        };
 
     internal static PeersChanged Changed(params PeerLink[] links) => new(new PeersSnapshot(links));
 

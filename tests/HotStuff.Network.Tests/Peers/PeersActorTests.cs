@@ -61,6 +61,19 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
+    public void A_peer_whose_key_is_no_longer_accepted_is_challenged_before_its_connection_ends()
+    {
+        Latest();
+        var first = Challenge(1);
+        _actor.Tell(ProofOf(1, first));
+
+        Assert.False(Latest().Find(new ReplicaId(1))!.Identity!.HasLapsed(_ => null));
+        Clock.Advance(PeersActor.HelloInterval);
+
+        Assert.NotEqual(first.Nonce, Challenge(1).Nonce);
+    }
+
+    [Fact]
     public void A_challenge_is_repeated_until_there_is_a_proof()
     {
         var first = Challenge(1);
