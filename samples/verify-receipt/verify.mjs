@@ -230,6 +230,12 @@ try {
   require(proof.chainId === chain.toString('hex'), 'it belongs to a different chain than the genesis file');
   require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
   const epoch = proof.handovers.reduce((known, handover, number) => follow(chain, known, number, hex(handover)), genesis);
+  // A genesis file may list epochs that its reader trusts. The first 99 bytes of a handover identify the end of its epoch.
+  (genesis.handovers ?? []).forEach((trusted, number) => {
+    require(number < proof.epoch, `epoch ${number} has ended, so its keys may be retired: use hotstuff verify`);
+    require(hex(trusted).subarray(0, 99).equals(hex(proof.handovers[number]).subarray(0, 99)),
+      `there are two conflicting histories: epoch ${number} has another end in the genesis file`);
+  });
   console.log(`proven: ${check(chain, epoch, proof, machine)}`);
 } catch (error) {
   console.error(`not proven: ${error.message}`);

@@ -9,7 +9,7 @@ public enum ClientFailure
     /// <summary>Fewer than f+1 replicas answer.</summary>
     NoQuorumReachable,
 
-    /// <summary>The replicas have another genesis file.</summary>
+    /// <summary>The replicas have another genesis file, or prove two conflicting histories.</summary>
     WrongChain,
 
     /// <summary>The replicas speak another version of the client protocol.</summary>

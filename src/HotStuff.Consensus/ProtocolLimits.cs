@@ -72,6 +72,12 @@ public sealed record ProtocolLimits
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
 
+    /// <summary>
+    /// Counts the salvages that have ended all sessions (<c>history</c> in an epoch file). Only sessions of the current history run
+    /// commands, so that no replica can bring back a signed batch that a salvage has lost.
+    /// </summary>
+    internal int History { get; init; }
+
     internal ChainFormat Format => new(SignedCommands, BatchDigests, TypedFormat);
 
     /// <summary>

@@ -20,6 +20,8 @@ public sealed partial class Replica
 
     private void Observe(QuorumCertificate certificate)
     {
+        if (Ignores(certificate.View, certificate.Block))
+            return;
         if (certificate.Step > _safety.HighQc.Step)
         {
             _safety.Observe(certificate);

@@ -94,6 +94,8 @@ public sealed partial class Replica
         _awaitsLanes = false;
         if (_tree.IsClosed(parent))
             return [];
+        if (_pacemaker.View >= Salvage.FirstView && _salvage.Decision is null)
+            return [];
         if (_change is { } change)
             return [change];
         DropExpired(parent.Height.Next);

@@ -9,6 +9,16 @@ public sealed partial class Replica
     /// <summary>Whether the closing block is committed.</summary>
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
+    /// <summary>Whether the replica may continue from a fetched snapshot, by what it knows now.</summary>
+    internal bool Admits(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value is var root && root.Epoch == Epoch
+        && (_endCertificate is null ? !_salvage.Abandons(root.View, root.Id) : LeadsToEnd(fetched.Head));
+
+    // Once the end is certified, this epoch's signatures prove nothing more. Only hashes from the closing block downwards do.
+    private bool Ignores(View view, BlockId block) => _endCertificate is not null || _salvage.Abandons(view, block);
+
+    // False for a fetch that began before the end was known.
+    private bool LeadsToEnd(BlockId? head) => head is null || _endCertificate is null || head == _endCertificate.Statement.Closing;
+
     // A peer in a later epoch responds with the proof that this epoch has ended, and any other peer with its highest certificates.
     private void RequestCertificates(ReplicaId peer) =>
         _outbox.Add(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
@@ -79,7 +89,7 @@ public sealed partial class Replica
         else if (collected == Collected.Equivocation)
             Refuse(Refusal.Equivocation, share.From, View.Genesis);
         // One of f+1 signers is honest and has executed the closing block, so this replica may commit that block too.
-        if (_ends.CountOf(statement) >= _committee.OneHonest)
+        if (_endCertificate is null && _ends.CountOf(statement) >= _committee.OneHonest)
             CommitClosingBlock(statement);
     }
 
@@ -93,6 +103,9 @@ public sealed partial class Replica
 
     private void OnEnd(EndCertificate certificate)
     {
+        // Retired keys can sign a second end.
+        if (_endCertificate is not null)
+            return;
         _endCertificate = certificate;
         if (certificate.Statement.Height <= _tree.Root.Height && certificate.Statement.Closing != _tree.Root.Id)
             throw new AbandonedStateException(_tree.Root.Height, _committee.Epoch);

@@ -119,6 +119,8 @@ public sealed partial class Replica
     private void OnProposal(Proposal proposal)
     {
         var block = proposal.Block;
+        if (Ignores(block.View, block.Id) || Ignores(block.Justify.View, block.Parent))
+            return;
         var byCertificate = _rules.ViewOpenedBy(block.Justify) == block.View;
         // A forwarded proposal of a past view carries no TC, so none is required of it.
         var isEarlier = (block.Justify.Statement.Phase == Phase.Status || _salvage.BypassesStatuses(block)) && block.View < _pacemaker.View;

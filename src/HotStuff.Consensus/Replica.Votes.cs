@@ -47,6 +47,8 @@ public sealed partial class Replica
             return Refusal.OldView;
         if (_salvage.ForksTooLow(block))
             return Refusal.ConflictsWithLock;
+        if (!block.IsEmpty && !SalvageRules.Allows(block.View, block.Segments[0]))
+            return Refusal.EpochClosed;
         if (_safety.SignVote(block, _tree, out vote) is { } refusal)
             return refusal;
         if (_rules.CommitsInOneRound)

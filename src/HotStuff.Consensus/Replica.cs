@@ -243,10 +243,12 @@ public sealed partial class Replica
                 OnCommands(arrived);
                 break;
             case ReplicaEvent.BlocksFetched fetched:
-                OnBlocksFetched(fetched.Blocks);
+                if (LeadsToEnd(fetched.Head))
+                    OnBlocksFetched(fetched.Blocks);
                 break;
             case ReplicaEvent.CheckpointFetched fetched:
-                OnCheckpoint(fetched.Root.Value);
+                if (Admits(fetched))
+                    OnCheckpoint(fetched.Root.Value);
                 break;
             case ReplicaEvent.PeerLost lost:
                 OnDisconnected(lost.Peer);

@@ -132,6 +132,9 @@ public abstract record ReplicaEvent
     /// <summary>Consecutive blocks for <see cref="Effect.FetchBlocks"/>, oldest first.</summary>
     public sealed record BlocksFetched(ImmutableArray<Verified<Block>> Blocks) : ReplicaEvent
     {
+        /// <summary>The block from which hashes lead down to these; null if the host does not say.</summary>
+        internal BlockId? Head { get; init; }
+
         internal override Epoch? InEpoch => null;
     }
 
@@ -140,6 +143,9 @@ public abstract record ReplicaEvent
     /// </summary>
     public sealed record CheckpointFetched(Verified<Block> Root) : ReplicaEvent
     {
+        /// <summary>The block from which hashes lead down to the root; null if the host does not say.</summary>
+        internal BlockId? Head { get; init; }
+
         internal override Epoch? InEpoch => null;
     }
 

@@ -9,7 +9,7 @@ namespace HotStuff.Sync;
 /// <code>
 /// Descent ⇄ RangeDownload      then the protocol gets the blocks
 ///    ↓ peers have pruned them
-/// Survey → ManifestDownload → ChunkDownload → PageDownload
+/// Survey → EvidenceDownload → ManifestDownload → ChunkDownload → PageDownload
 /// </code>
 /// </remarks>
 internal sealed class CatchUp : IDisposable
@@ -68,6 +68,10 @@ internal sealed class CatchUp : IDisposable
             case SyncInput.BlocksTaken when _delivering is { } descent:
                 Deliver(descent);
                 break;
+            case SyncInput.SnapshotRejected rejected:
+                _setup.Store.Discard(rejected.Root);
+                _lastSnapshot = default;
+                break;
             case SyncInput.Received received:
                 _downloader.Receive(received.From, received.Response);
                 break;
@@ -96,6 +100,8 @@ internal sealed class CatchUp : IDisposable
         Descent descent => Continue(descent),
         RangeDownload ranges => ranges.Advance() == Progress.Waiting && _downloader.Fill() ? ranges : ranges.Descent,
         Survey survey => _downloader.Fill() ? survey : BeginSnapshot(survey),
+        SnapshotDownload snapshot when snapshot.Attempt.Claim.IsOutdatedBy(_setup.History()) => Discard(snapshot.Attempt),
+        EvidenceDownload evidence => Continue(evidence) ?? Abandon(evidence.Attempt),
         SnapshotDownload snapshot => Continue(snapshot),
         _ => throw new ArgumentException($"not a download of a fetch: {download}", nameof(download)),
     };
@@ -137,14 +143,14 @@ internal sealed class CatchUp : IDisposable
         return offers > 0 && isHopeless ? new Survey(_offers, descent.Floor) : null;
     }
 
-    private ManifestDownload? BeginSnapshot(Survey survey)
+    private EvidenceDownload? BeginSnapshot(Survey survey)
     {
         if (_choice.Choose(survey.Offers, survey.IsForState, Now) is not { } attempt)
             return null;
         _offers.Clear();
         Log($"the blocks below height {attempt.Statement.Height.Number} are gone: fetching the snapshot");
         _nextReminder = Now;
-        return new ManifestDownload(attempt);
+        return new EvidenceDownload(_setup, attempt);
     }
 
     private SnapshotDownload? Continue(SnapshotDownload download)
@@ -171,7 +177,18 @@ internal sealed class CatchUp : IDisposable
             return download;
         }
 
+        return Abandon(attempt);
+    }
+
+    private SnapshotDownload? Abandon(SnapshotAttempt attempt)
+    {
         _choice.Abandon(attempt, Now);
+        return null;
+    }
+
+    private SnapshotDownload? Discard(SnapshotAttempt attempt)
+    {
+        _setup.Store.Discard(attempt.Statement.Block);
         return null;
     }
 
@@ -180,8 +197,10 @@ internal sealed class CatchUp : IDisposable
         var attempt = complete.Attempt;
         switch (complete)
         {
+            case EvidenceDownload:
+                return new ManifestDownload(attempt);
             case ManifestDownload { Manifest: { } manifest }:
-                return new ChunkDownload(attempt, _setup.Store.BeginChunks(manifest, attempt.Certificate.Value));
+                return new ChunkDownload(attempt, _setup.Store.BeginChunks(manifest, attempt.Checkpoint!));
             case ChunkDownload chunks when RootOf(chunks) is { } root:
                 if (_setup.Store.BeginPages(chunks.Manifest) is { } pages)
                     return new PageDownload(attempt, root, pages);
@@ -195,9 +214,8 @@ internal sealed class CatchUp : IDisposable
         }
     }
 
-    private Verified<Block>? RootOf(ChunkDownload chunks) => _setup.Store.LastBlockOf(chunks.Manifest, chunks.Attempt.Limits) is { } block
-        ? MessageVerifier.VerifyRoot(chunks.Attempt.Certificate, block)
-        : null;
+    private ReplicaEvent.CheckpointFetched? RootOf(ChunkDownload chunks) =>
+        _setup.Store.LastBlockOf(chunks.Manifest, chunks.Attempt.Limits) is { } block ? chunks.Attempt.Checkpoint!.Install(block) : null;
 
     /// <summary>
     /// Makes all peers keep the checkpoint, including peers that get no other request. The requested piece exists in no manifest.
@@ -223,12 +241,12 @@ internal sealed class CatchUp : IDisposable
         if (descent.TakeOldest() is not { } blocks)
             return;
         _delivering = descent;
-        _effects.Add(new SyncEffect.DeliverBlocks(blocks));
+        _effects.Add(new SyncEffect.DeliverBlocks(new ReplicaEvent.BlocksFetched(blocks) { Head = descent.Head }));
     }
 
-    private void Deliver(SnapshotAttempt attempt, Verified<Block> root, long copiedBytes)
+    private void Deliver(SnapshotAttempt attempt, ReplicaEvent.CheckpointFetched root, long copiedBytes)
     {
-        var height = root.Value.Height;
+        var height = attempt.Statement.Height;
         var copied = copiedBytes == 0 ? "" : $"; {copiedBytes} bytes of its entries were here already";
         Log($"fetched the snapshot at height {height.Number}{copied}");
         if (!attempt.IsForState)

@@ -9,8 +9,8 @@ internal sealed record CatchUpSetup
 
     public required IFetchStore Store { get; init; }
 
-    /// <summary>Returns null for an epoch that is not known yet.</summary>
-    public required Func<Epoch, MessageVerifier?> VerifierOf { get; init; }
+    /// <summary>The history as it is known now.</summary>
+    public required Func<ChainHistory> History { get; init; }
 
     public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 
@@ -36,7 +36,10 @@ internal interface IFetchStore
     void Put(IReadOnlyList<Block> blocks);
 
     /// <summary>Starts or resumes storing the chunks of a snapshot.</summary>
-    IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate);
+    IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointClaim.Confirmed checkpoint);
+
+    /// <summary>Removes a fetched snapshot, unless its block is committed.</summary>
+    void Discard(BlockId root);
 
     /// <summary>The last block of a stored snapshot; null if the snapshot is missing, damaged or of another chain.</summary>
     Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits);

@@ -25,7 +25,7 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
             .OrderBy(offer => _histories.GetValueOrDefault(offer.Peer).LastAbandoned)
             .ThenByDescending(offer => offer.Statement.Height)
             .FirstOrDefault();
-        return best is null ? null : new SnapshotAttempt(best.Certificate, setup.LimitsIn(best.Statement.Epoch), isForState)
+        return best is null ? null : new SnapshotAttempt(best.Claim, setup.LimitsIn(best.Statement.Epoch), isForState)
         {
             OfferedBy = [.. offers.Where(offer => offer.Statement == best.Statement).Select(offer => offer.Peer)],
             Begun = now,
@@ -46,7 +46,7 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
 }
 
 /// <summary>An attempt to download the snapshot of a checkpoint.</summary>
-internal sealed record SnapshotAttempt(Verified<CheckpointCertificate> Certificate, ProtocolLimits Limits, bool IsForState)
+internal sealed record SnapshotAttempt(CheckpointClaim Claim, ProtocolLimits Limits, bool IsForState)
 {
     public required IReadOnlyList<ReplicaId> OfferedBy { get; init; }
 
@@ -55,5 +55,8 @@ internal sealed record SnapshotAttempt(Verified<CheckpointCertificate> Certifica
     /// <summary>Until then the attempt continues even if f+1 peers lack the snapshot.</summary>
     public required TimeSpan LastsUntil { get; init; }
 
-    public CheckpointStatement Statement => Certificate.Value.Statement;
+    public CheckpointStatement Statement => Claim.Statement;
+
+    /// <summary>Null until the <see cref="EvidenceDownload"/> has succeeded.</summary>
+    public CheckpointClaim.Confirmed? Checkpoint => CheckpointClaim.Confirmed.Of(Claim);
 }

@@ -6,26 +6,27 @@ namespace HotStuff.Sync;
 /// </summary>
 internal sealed class Offers(CatchUpSetup setup)
 {
-    private readonly SortedDictionary<ReplicaId, Verified<CheckpointCertificate>> _byPeer = [];
+    private readonly SortedDictionary<ReplicaId, Offer> _byPeer = [];
 
     public IReadOnlyList<Offer> Above(Height height) =>
-        [.. _byPeer.Where(offer => offer.Value.Value.Height > height).Select(offer => new Offer(offer.Key, offer.Value))];
+        [.. _byPeer.Values.Where(offer => offer.Statement.Height > height && !offer.Claim.IsOutdatedBy(setup.History()))];
 
-    /// <summary>Verifies an offer; false if it is forged. An offer of an epoch that is not known yet is skipped.</summary>
+    /// <summary>Verifies an offer; false if it is forged or abandoned. An offer of an epoch that is not known yet is skipped.</summary>
     public bool TryAdd(ReplicaId peer, Unverified<CheckpointCertificate> offered)
     {
-        if (setup.VerifierOf(offered.Value.Statement.Epoch) is not { } verifier)
+        var history = setup.History();
+        if (!history.Knows(offered.Value.Statement.Epoch))
             return true;
-        if (verifier.Verify(offered).Value is not { } certificate)
+        if (CheckpointClaim.Of(history, offered) is not { } claim)
             return false;
-        _byPeer[peer] = certificate;
+        _byPeer[peer] = new Offer(peer, claim);
         return true;
     }
 
     public void Clear() => _byPeer.Clear();
 }
 
-internal sealed record Offer(ReplicaId Peer, Verified<CheckpointCertificate> Certificate)
+internal sealed record Offer(ReplicaId Peer, CheckpointClaim Claim)
 {
-    public CheckpointStatement Statement => Certificate.Value.Statement;
+    public CheckpointStatement Statement => Claim.Statement;
 }

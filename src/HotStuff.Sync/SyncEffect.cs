@@ -10,10 +10,10 @@ internal abstract record SyncEffect
     public sealed record WakeAt(TimeSpan Time) : SyncEffect;
 
     /// <summary>Hands blocks to the protocol, oldest first. The host confirms with <see cref="SyncInput.BlocksTaken"/>.</summary>
-    public sealed record DeliverBlocks(ImmutableArray<Verified<Block>> Blocks) : SyncEffect;
+    public sealed record DeliverBlocks(ReplicaEvent.BlocksFetched Fetched) : SyncEffect;
 
     /// <summary>Reports a stored snapshot to the protocol, or to the executor after <see cref="SyncInput.FetchState"/>.</summary>
-    public sealed record DeliverSnapshot(Verified<Block> Root, bool IsForState) : SyncEffect;
+    public sealed record DeliverSnapshot(ReplicaEvent.CheckpointFetched Fetched, bool IsForState) : SyncEffect;
 
     public sealed record CountBlocks(int Count) : SyncEffect;
 

@@ -12,6 +12,9 @@ internal abstract record SyncInput
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;
 
+    /// <summary>The protocol knows more than the fetch did, and has not installed its snapshot.</summary>
+    public sealed record SnapshotRejected(BlockId Root) : SyncInput;
+
     /// <summary>A response from an authenticated peer.</summary>
     public sealed record Received(ReplicaId From, SyncResponse Response) : SyncInput;
 

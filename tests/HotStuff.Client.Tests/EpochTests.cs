@@ -33,7 +33,7 @@ public abstract class EpochTests(bool isSigned)
         await Eventually.Holds(() => cluster[4].Listener.Connections == 1, "a connection to the new replica");
         Assert.False(submitted.IsCompleted);
 
-        // Now f+1 replicas are in epoch 1, and so is the client: it retries with that epoch's replicas.
+        // The client retries with each replica that enters epoch 1.
         cluster[2].OnSubmitted = (_, again) => cluster[2].Execute(again);
         cluster[2].Enter(next);
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());

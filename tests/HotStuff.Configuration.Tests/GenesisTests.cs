@@ -263,7 +263,7 @@ public sealed class GenesisTests : IDisposable
 
     [Fact]
     public void A_genesis_file_over_one_mebibyte_is_refused() => Assert.Equal(
-        $"{FilePath}: the file is longer than the limit of 1048576 bytes", ProblemWith(Saved() + new string(' ', Genesis.MaxFileBytes)));
+        $"{FilePath}: the file is longer than the limit of 33554432 bytes", ProblemWith(Saved() + new string(' ', 32 * Genesis.MaxFileBytes)));
 
     [Fact]
     public void A_file_that_cannot_be_read_or_written_is_one_line()

@@ -24,7 +24,7 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "any key signs for any client",
             Verifier,
-            "client != ClientId.Of(_committee.Chain, client.Birth, proof.SessionKey.Span)",
+            "!client.BelongsTo(_committee.Chain, proof.SessionKey.Span, History)",
             "false",
             ["commands of another key"],
             ["OnlyWhatWasGiven"]),

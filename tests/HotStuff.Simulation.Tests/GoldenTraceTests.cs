@@ -14,13 +14,13 @@ public class GoldenTraceTests
 
     [Theory]
     [InlineData("chained", 4, "577d3bc653351baa")]
-    [InlineData("chained", 7, "02759f6545516b61")]
+    [InlineData("chained", 7, "02bb81f09579c54d")]
     [InlineData("hotstuff2", 4, "33b61766264dcdac")]
-    [InlineData("hotstuff2", 7, "d7d845b2e64f05c2")]
-    [InlineData("basic", 4, "6b30dbffca7f2543")]
-    [InlineData("basic", 7, "dc3362716ff43ecd")]
+    [InlineData("hotstuff2", 7, "7d43c01c09ba7a71")]
+    [InlineData("basic", 4, "f5820b681eb2d01d")]
+    [InlineData("basic", 7, "75b201bc1c6d1dcf")]
     [InlineData("fast", 4, "8a5d47011fb81e21")]
-    [InlineData("fast", 7, "00ba53fe8af72644")]
+    [InlineData("fast", 7, "db0f2f61350a1f6b")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

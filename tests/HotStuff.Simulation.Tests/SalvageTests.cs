@@ -284,6 +284,34 @@ public sealed class SalvageTests
         });
     }
 
+    [Theory]
+    [MemberData(nameof(Protocols))]
+    public void A_restore_ends_at_the_approved_block_although_one_replica_runs_on_its_old_disk(string protocol)
+    {
+        for (var old = 0; old < 4; old++)
+        {
+            var cluster = Start(protocol, 4);
+            var (backup, from) = (cluster.Replicas[0].Disk.Copy(), cluster.Replicas[0].Replica.HighestCertified!);
+            backup.Persist(SafetyRecord.Initial(from) with { Floor = Salvage.FirstView }, block: null);
+            for (var lost = 1; lost <= 5; lost++)
+                AssertAnswers(cluster, Commands + lost);
+            cluster.Run(Second);
+            var restored = cluster.Replicas.Where(replica => replica.Node != old).ToList();
+            restored.ForEach(replica => replica.Crash());
+            restored.ForEach(replica => replica.Replace(backup.Copy()));
+            restored.ForEach(replica => replica.Start());
+            cluster.Run(10 * Second);
+
+            // The old replica would stop at the end certificate.
+            cluster.Deliver = envelope => envelope.To.Index != old || envelope.Message is not (EndShare or EpochEnd);
+            var (committee, salvage) = (cluster.Latest.Committee, new Salvage(Salvage.FirstView.Plus(100), from) { IsExact = true });
+            cluster.Submit(restored[0].Id, ModelEpochs.Create(committee, [.. committee.Members], protocol, salvage));
+
+            Assert.True(cluster.RunUntil(() => restored.TrueForAll(replica => replica.Replica.Epoch > Epoch.Genesis), 30 * Second));
+            Assert.All(restored, replica => Assert.Equal(from.Block, replica.Committed.Single(block => EpochChange.In(block) is not null).Parent));
+        }
+    }
+
     /// <summary>Replicas remind each other of their views, as nodes do every few seconds.</summary>
     private static void Remind(SimulatedCluster cluster)
     {

@@ -35,7 +35,7 @@ internal sealed class CatchUpRun : IFetchStore
         {
             Self = new ReplicaId(0),
             Store = this,
-            VerifierOf = _ => Verifier,
+            History = () => Epochs.History,
             LimitsIn = _ => Limits,
             MaxResponseBytes = ChunkBytes,
             RequestTimeout = Timeout,
@@ -55,6 +55,10 @@ internal sealed class CatchUpRun : IFetchStore
 
     /// <summary>Whether snapshots are indexes of <see cref="Entries.Pages"/>.</summary>
     public bool IsPaged { get; init; }
+
+    public EpochChain Epochs { get; set; } = EpochChain.Of(Validators.Genesis);
+
+    public List<BlockId> Discarded { get; } = [];
 
     public TimeSpan Now { get; private set; }
 
@@ -116,8 +120,10 @@ internal sealed class CatchUpRun : IFetchStore
 
     public void Put(IReadOnlyList<Block> blocks) => _store.Put(blocks);
 
-    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
-        _store.Snapshots.Fetch(manifest, certificate);
+    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointClaim.Confirmed checkpoint) =>
+        _store.Snapshots.Fetch(manifest, checkpoint.Certificate);
+
+    public void Discard(BlockId root) => Discarded.Add(root);
 
     public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits)
     {
@@ -149,7 +155,7 @@ internal sealed class CatchUpRun : IFetchStore
             if (effect is SyncEffect.WakeAt wake)
                 After(wake.Time - Now, () => Handle(new SyncInput.Woken()));
             if (effect is SyncEffect.DeliverSnapshot snapshot)
-                FetchedSnapshot = snapshot.Root.Value.Height.Number;
+                FetchedSnapshot = snapshot.Fetched.Root.Value.Height.Number;
             _isDone |= effect is SyncEffect.DeliverBlocks or SyncEffect.DeliverSnapshot;
         }
     }

@@ -27,13 +27,13 @@ internal static class SalvageChoice
     }
 
     /// <summary>The highest certificate that is valid in the current epoch; null if none is.</summary>
-    public static QuorumCertificate? Highest(ChainStatus status, IEnumerable<QuorumCertificate?> offered)
-    {
-        var verifier = MessageVerifier.Create(status.Configuration, status.Epochs?.End);
-        return offered.OfType<QuorumCertificate>()
-            .OrderByDescending(certificate => certificate.Step)
-            .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null);
-    }
+    public static QuorumCertificate? Highest(ChainStatus status, IEnumerable<QuorumCertificate?> offered) => offered
+        .OfType<QuorumCertificate>()
+        .OrderByDescending(certificate => certificate.Step)
+        .FirstOrDefault(certificate => status.Epochs?.History.Latest.Verify(new Unverified<QuorumCertificate>(certificate)).Value != null);
+
+    /// <summary>After a restore the decision is exact, so that no old disk can extend the history.</summary>
+    public static Salvage Decide(View view, QuorumCertificate from, bool isRestore) => new(view, from) { IsExact = isRestore };
 
     /// <summary>The time as a view, unless a wrong clock has taken f+1 replicas beyond it in a restore or an earlier salvage.</summary>
     public static View ViewFor(ChainStatus status, DateTimeOffset now) =>

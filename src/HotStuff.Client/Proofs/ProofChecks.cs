@@ -7,10 +7,10 @@ namespace HotStuff.Client;
 internal static class ProofChecks
 {
     /// <summary>
-    /// Verifies each epoch change (<see cref="Handover"/>) from the genesis file on, and returns the epoch's configuration. On failure,
+    /// Verifies each epoch change (<see cref="Handover"/>) from the genesis file on, and returns all known epochs. On failure,
     /// returns null and a one-line problem.
     /// </summary>
-    public static EpochConfiguration? FindEpoch(
+    public static EpochChain? FindEpochs(
         Genesis genesis, ChainId chain, Epoch epoch, IReadOnlyList<Handover> handovers, out string problem)
     {
         problem = "";
@@ -27,26 +27,22 @@ internal static class ProofChecks
             return null;
         }
 
-        var known = EpochChain.Of(genesis);
-        foreach (var handover in handovers)
-        {
-            if (known.Follow(handover) is not { } next)
-            {
-                problem = $"the end of epoch {known.Latest.Epoch.Number} is not signed by a quorum of that epoch";
-                return null;
-            }
-
-            known = next;
-        }
-
-        return known.Latest;
+        var known = EpochChain.TrustedBy(genesis).Merge(handovers, out problem);
+        if (known is null || known.Find(epoch) is not null)
+            return known;
+        problem = $"the end of epoch {known.Latest.Epoch.Number} is missing";
+        return null;
     }
 
-    /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest.</summary>
+    /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest, and that the history has not outdated them.</summary>
     /// <returns>A one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</returns>
     public static string SignersProblem(
-        EpochConfiguration epoch, IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures, string signed)
+        EpochChain known,
+        (Epoch Epoch, Height Height) at,
+        IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures,
+        string signed)
     {
+        var epoch = known.Find(at.Epoch)!;
         var seen = new HashSet<ReplicaId>();
         foreach (var (replica, statement, signature) in signatures)
         {
@@ -59,7 +55,7 @@ internal static class ProofChecks
         }
 
         return seen.Count >= epoch.Committee.OneHonest
-            ? ""
+            ? known.History.WhyNotAttested(at.Epoch, at.Height, seen) ?? ""
             : $"{seen.Count} replicas signed; {epoch.Committee.OneHonest} are needed, so that one of them is honest";
     }
 }

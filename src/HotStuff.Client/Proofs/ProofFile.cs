@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
@@ -43,18 +42,9 @@ internal static class ProofFile
     /// <summary>Returns the file's content. Handovers come last, since they are not for human readers.</summary>
     public static byte[] End(JsonObject json, IEnumerable<Handover> handovers)
     {
-        json["handovers"] = new JsonArray([.. handovers.Select(handover => (JsonNode)Hex(HandoverCodec.Encode(handover)))]);
+        json[HandoverList.Key] = HandoverList.Encode(handovers);
         return GenesisFile.ToBytes(json);
     }
-
-    /// <summary>Reads handovers without verifying them.</summary>
-    public static ImmutableArray<Handover> Handovers(JsonFields fields) =>
-    [
-        .. fields.Texts("handovers", MaxItems).Select((text, i) =>
-            Hexadecimal.TryRead(text, text.Length / 2) is { } encoded && HandoverCodec.TryDecode(encoded) is { } handover
-                ? handover
-                : throw fields.Problem($"handovers[{i}]", $"\"{GivenText.Shown(text)}\"", "the end of an epoch")),
-    ];
 
     public static JsonObject Signed(ReplicaId replica, Signature signature) => new()
     {

@@ -37,7 +37,7 @@ public sealed class Receipt
     public ProvenCommand? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch)
+        if (ProofChecks.FindEpochs(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epochs)
             return null;
         if (!genesis.Limits.Format.HasReceipts)
         {
@@ -46,7 +46,8 @@ public sealed class Receipt
         }
 
         problem = ProofChecks.SignersProblem(
-            epoch,
+            epochs,
+            (Content.Epoch, Content.Height),
             [.. Content.Signatures.Select(signature => (signature.Replica, Content.StatementOf(signature), signature.Signature))],
             "command, result, height, client, number or epoch");
         return problem.Length == 0 ? new ProvenCommand(this) : null;
@@ -155,7 +156,7 @@ internal static class ReceiptFile
             Command: fields.Bytes("command"),
             Result: fields.Bytes("result"),
             Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(Decode)],
-            Handovers: ProofFile.Handovers(fields));
+            Handovers: HandoverList.Decode(fields));
         fields.NoOthers();
         return receipt;
     }

@@ -36,14 +36,15 @@ public sealed class StateProof
     public ProvenValue? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch
+        if (ProofChecks.FindEpochs(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epochs
             || Content.FindStatement(out problem) is not { } statement)
         {
             return null;
         }
 
         problem = ProofChecks.SignersProblem(
-            epoch,
+            epochs,
+            (Content.Epoch, Content.Height),
             [.. Content.Signatures.Select(signed => (signed.Replica, statement, signed.Signature))],
             "value, key, height, block, number of entries or epoch");
         return problem.Length == 0 ? new ProvenValue(this) : null;
@@ -121,7 +122,7 @@ internal static class StateProofFile
             IsValueSigned = !hasTree,
             SignedValue = hasTree || !fields.Has("value") ? default(ReadOnlyMemory<byte>?) : fields.Bytes("value"),
             Signatures = [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(DecodeSigned)],
-            Handovers = ProofFile.Handovers(fields),
+            Handovers = HandoverList.Decode(fields),
         };
         fields.NoOthers();
         return proof;

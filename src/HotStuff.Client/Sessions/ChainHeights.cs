@@ -27,6 +27,9 @@ internal sealed class ChainHeights(Committee committee)
         }
     }
 
+    /// <summary>The <see cref="ProtocolLimits.History"/> that the heights belong to.</summary>
+    public int History { get; private set; }
+
     public void Report(int position, Height height)
     {
         lock (_lock)
@@ -36,11 +39,11 @@ internal sealed class ChainHeights(Committee committee)
     /// <summary>
     /// Enters an epoch at its certified start height. Earlier reports are void: a salvage may have rolled the chain back.
     /// </summary>
-    public void Enter(Committee next, Height start)
+    public void Enter(Committee next, Height start, int history = 0)
     {
         lock (_lock)
         {
-            _start = start.Number;
+            (_start, History) = (start.Number, history);
             (_reported, _committee) = (new long[next.Size], next);
         }
     }

@@ -33,8 +33,8 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
         var chain = options.Genesis.ChainId;
         return new ClientIdentity(chain, heights, default, new Lazy<ClientSigner>(CreateKey));
 
-        ClientSigner CreateKey() =>
-            ClientSigner.Create(chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)), options.Runtime.RandomBytes(32));
+        ClientSigner CreateKey() => ClientSigner.Create(
+            chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)), options.Runtime.RandomBytes(32), heights.History);
     }
 
     /// <summary>Signs the replica's nonce to open the session; null for unsigned sessions, which Hello opens.</summary>

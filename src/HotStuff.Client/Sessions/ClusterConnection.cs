@@ -26,15 +26,22 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         _options = options;
         var genesis = options.Genesis;
+        var trusted = EpochChain.TrustedBy(genesis);
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
         UnsignedClient = identity?.Client;
         Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
-        _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
+        _epochTracker = new EpochTracker(trusted, Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
         Subscriptions = new Subscriptions(options, Links);
         _timer = new TickTimer(options.TimeProvider, options.ResendAfter, Tick);
         Commands = new CommandPipeline(options, Links, _heights, Queries, _timer);
+        if (trusted.End is not null)
+        {
+            Links.Follow(trusted);
+            Commands.Enter(Links.Latest);
+        }
+
         if (identity is not null)
             Commands.Begin(identity);
         _timer.TickSoon();
@@ -58,7 +65,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public EpochChain EpochsUpTo(Epoch epoch) => _epochTracker.UpTo(epoch);
 
-    /// <summary>The fatal error if f+1 replicas have another chain or protocol version.</summary>
+    /// <summary>The fatal error if f+1 replicas have another chain or protocol version, or if histories conflict.</summary>
     private Exception? Hopeless => _enough.Task.Exception?.InnerException;
 
     public ChainFormat Format => _options.Genesis.Limits.Format;
@@ -115,7 +122,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     /// </remarks>
     public string? WhyOutdated(EpochLinks epoch)
     {
-        if (Links.Latest.Epoch > epoch.Epoch)
+        if (Links.Latest.Epoch > epoch.Epoch || _epochTracker.IsComparing)
             return $"epoch {epoch.Epoch.Number} ended during the request: try again";
         var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch).ToList();
         var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
@@ -182,7 +189,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public bool HandoversCame(ReplicaLink link, Epoch since, Handovers handovers)
     {
-        var isProven = _epochTracker.Take(since, handovers);
+        var isProven = _epochTracker.Take(link, since, handovers);
+        if (_epochTracker.Conflict is { } conflict)
+            _enough.TrySetException(new HotStuffClientException(ClientFailure.WrongChain, $"{conflict}; {Genesis.AskForRecentFile}"));
         TryEnterLaterEpoch();
         return isProven;
     }
@@ -220,7 +229,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
             {
                 var kept = Links.Kept;
                 await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried))).WaitAsync(over.Token);
-                if (_epochTracker.IsUpToDate && kept == Links.Kept)
+                if (Hopeless is not null || (_epochTracker.IsUpToDate && kept == Links.Kept))
                     return;
                 await Task.Delay(TickTimer.MinPeriod, _options.TimeProvider, over.Token);
             }
@@ -238,24 +247,24 @@ internal sealed class ClusterConnection : IAsyncDisposable
         TryEnterLaterEpoch();
     }
 
-    /// <summary>Enters a later epoch once f+1 of its replicas have: one is honest, and fewer cannot decide a result.</summary>
+    /// <summary>Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired.</summary>
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
-        if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
+        if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch)
         {
             HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
             Subscriptions.EndAll();
         }
 
-        if (_quorum.Task.IsCompleted)
+        if (_quorum.Task.IsCompleted || _epochTracker.IsComparing)
             return;
         var current = Links.Current;
         var entered = current.Entered;
-        if (entered >= current.Committee.OneHonest)
-            _enough.TrySetResult();
+        if (entered >= current.Committee.OneHonest && _enough.TrySetResult())
+            _epochTracker.NoteConnected();
         if (entered >= current.Committee.Quorum)
             _quorum.TrySetResult();
     }

@@ -306,7 +306,7 @@ internal sealed class CommandPipeline : IDisposable
             _window.MaxSpan = next.Configuration.Limits.ClientWindow;
             _window.Replicas = next.Committee.Size;
             _window.RollBackTo(next.Start);
-            _heights.Enter(next.Committee, next.Start);
+            _heights.Enter(next.Committee, next.Start, next.Configuration.Limits.History);
             _sender.ClearRejections();
             _limits.Update(next);
             _admission.AbandonOversized(_limits.MaxCommandBytes, deliveries);

@@ -8,16 +8,29 @@ namespace HotStuff.Client.Sessions;
 /// Follows the epochs from the genesis file by fetching the proof of each epoch change, a handover. Handovers are certified, so any replica
 /// may supply them. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Retired keys can certify a second history. So a client that is connecting compares the handovers of the replicas that it starts with,
+/// and follows none if two conflict. After that it keeps its history.
+/// </remarks>
 internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvider time)
 {
-    // Delay before asking another replica.
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+    // How long a comparison waits for silent replicas, if no quorum agrees.
+    private static readonly TimeSpan MaxComparison = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
+
+    // The epoch up to which each replica has proven the candidate.
+    private readonly Dictionary<ReplicaLink, Epoch> _proven = [];
     private volatile EpochChain _chain = chain;
-    private ReplicaLink? _asked;
-    private long _askedAt;
-    private int _next;
+    private volatile EpochChain _candidate = chain;
+    private volatile bool _compares = true;
+    private long? _comparedSince;
+
+    /// <summary>Describes two conflicting histories; null if there is only one.</summary>
+    public string? Conflict { get; private set; }
+
+    /// <summary>Whether a later epoch is verified, but not yet followed.</summary>
+    public bool IsComparing => _candidate != _chain;
 
     public EpochChain Chain => _chain;
 
@@ -29,9 +42,12 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
             return _chain.UpTo(epoch);
     }
 
-    public bool IsUpToDate => links.Kept.All(link => link.ClaimedEpoch <= _chain.Latest.Epoch);
+    public bool IsUpToDate => !IsComparing && links.Kept.All(link => link.ClaimedEpoch <= _chain.Latest.Epoch);
 
-    /// <summary>Asks the next replica that claims a later epoch, unless a recent request is pending. Also called periodically.</summary>
+    /// <summary>From now on, follows each handover at once.</summary>
+    public void NoteConnected() => _compares = false;
+
+    /// <summary>Asks the replicas that claim a later epoch, and ends a comparison that is complete. Also called periodically.</summary>
     public void Ask()
     {
         // If the lock is taken, its holder or a later call sends the request.
@@ -39,17 +55,9 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
             return;
         try
         {
-            if (_asked is { IsAsked: true } && time.GetElapsedTime(_askedAt) < RetryDelay)
-                return;
-            var kept = links.Kept;
-            for (var i = 0; i < kept.Length; i++)
-            {
-                var link = kept[(_next + i) % kept.Length];
-                if (link.ClaimedEpoch <= _chain.Latest.Epoch || !link.TryAskHandovers(_chain.Latest.Epoch))
-                    continue;
-                (_asked, _askedAt, _next) = (link, time.GetTimestamp(), (_next + i + 1) % kept.Length);
-                return;
-            }
+            FollowCandidate();
+            foreach (var link in links.Kept.Where(link => Conflict is null && link.ClaimedEpoch > ProvenBy(link)))
+                link.TryAskHandovers(ProvenBy(link));
         }
         finally
         {
@@ -57,35 +65,47 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
         }
     }
 
-    /// <summary>
-    /// Applies handovers. Returns false unless an epoch after <paramref name="since"/> is now verified, which an honest response
-    /// guarantees.
-    /// </summary>
-    public bool Take(Epoch since, Handovers handovers)
+    /// <summary>Applies handovers. False unless they prove an epoch after <paramref name="since"/>, as an honest response does.</summary>
+    public bool Take(ReplicaLink link, Epoch since, Handovers handovers)
     {
         lock (_lock)
         {
-            var known = _chain;
+            var proven = since;
             foreach (var encoded in handovers.Encoded)
             {
-                if (HandoverCodec.TryDecode(encoded.Memory) is not { } handover || handover.End.Epoch > known.Latest.Epoch)
+                if (HandoverCodec.TryDecode(encoded.Memory) is not { } handover || handover.End.Epoch != proven)
                     break;
-                // Other replicas may have responded meanwhile.
-                if (handover.End.Epoch < known.Latest.Epoch)
-                    continue;
-                if (known.Follow(handover) is not { } longer)
+                if (_candidate.Merge([handover], out _) is not { } longer)
+                {
+                    Conflict ??= _compares ? _candidate.ConflictWith(handover) : null;
                     break;
-                known = longer;
+                }
+
+                (_candidate, proven) = (longer, proven.Next);
             }
 
-            if (known != _chain)
-            {
-                // Update the links first: a thread that sees IsUpToDate must find them.
-                links.Follow(known);
-                _chain = known;
-            }
-
-            return known.Latest.Epoch > since;
+            if (IsComparing)
+                _proven[link] = proven;
+            FollowCandidate();
+            return proven > since;
         }
     }
+
+    private Epoch ProvenBy(ReplicaLink link) => _proven.GetValueOrDefault(link, _chain.Latest.Epoch);
+
+    private void FollowCandidate()
+    {
+        if (!IsComparing || Conflict is not null || (_compares && !IsCompared()))
+            return;
+        // Update the links first: a thread that sees IsUpToDate must find them.
+        links.Follow(_candidate);
+        (_chain, _compares) = (_candidate, false);
+        _proven.Clear();
+    }
+
+    private bool IsCompared() => time.GetElapsedTime(_comparedSince ??= time.GetTimestamp()) >= MaxComparison
+        || links.Kept.All(link => link.Tried.IsCompleted && link.ClaimedEpoch <= ProvenBy(link))
+        || ((links.Next ?? links.Latest) is var start
+            && start.All.Count(link => ProvenBy(link) == _candidate.Latest.Epoch && link.ClaimedEpoch <= ProvenBy(link))
+                >= start.Committee.Quorum);
 }

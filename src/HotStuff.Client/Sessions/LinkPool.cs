@@ -57,7 +57,7 @@ internal sealed class LinkPool : IAsyncDisposable
     /// <summary>Links of the client's epoch. Only their answers in that epoch count.</summary>
     public EpochLinks Current => _current;
 
-    /// <summary>Links of the latest verified epoch. The client enters that epoch once f+1 of its validators have.</summary>
+    /// <summary>Links of the latest verified epoch. The client enters it next.</summary>
     public EpochLinks Latest => _latest;
 
     /// <summary>Links of the epoch file, until that epoch begins.</summary>

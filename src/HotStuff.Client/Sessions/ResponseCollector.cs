@@ -127,6 +127,9 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
 
     protected override void Count(int position, QueryReply reply)
     {
+        // A replica that has missed a salvage still answers from the abandoned state.
+        if (Replicas.All[position].ClaimedEpoch < Replicas.Epoch)
+            return;
         var (height, result, needed) = (WireValues.Height(reply.Height), reply.Result.Memory, Replicas.Committee.OneHonest);
         switch (reply.Outcome)
         {

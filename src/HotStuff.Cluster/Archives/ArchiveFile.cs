@@ -51,7 +51,7 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
     }
 
     /// <summary>A crash can leave any bytes after the last fsync. The store still has the blocks that were written since.</summary>
-    private static FileRecord? TryReadIntact(RecordFile records, long offset)
+    public static FileRecord? TryReadIntact(RecordFile records, long offset)
     {
         try
         {

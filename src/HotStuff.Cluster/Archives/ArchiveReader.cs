@@ -24,6 +24,21 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         ? Read(_directories.Count - 1, end: null)
         : throw new StoreException($"{_directories[^1]} has no archive files");
 
+    /// <summary>The unverified handovers in all files, by epoch.</summary>
+    public IEnumerable<Handover> Handovers() =>
+        _directories.SelectMany(ArchiveFile.In).SelectMany(HandoversIn).OrderBy(handover => handover.End.Epoch);
+
+    private static IEnumerable<Handover> HandoversIn(ArchiveFile file)
+    {
+        using var stream = file.OpenToRead();
+        var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
+        for (var offset = records.Start; ArchiveFile.TryReadIntact(records, offset) is { } record; offset = record.Next)
+        {
+            if (record.Kind == RecordKind.Handover && HandoverCodec.TryDecode(record.Content) is { } handover)
+                yield return handover;
+        }
+    }
+
     /// <summary>Only the last epoch of a directory can have abandoned blocks, so one that reaches a later epoch takes priority.</summary>
     private static List<string> ByLastEpoch(List<string> directories, Genesis genesis)
     {

@@ -8,7 +8,7 @@ internal interface IHistoryConsumer
 {
     void Committed(Block block);
 
-    void Certified(CheckpointCertificate checkpoint);
+    void Certified(CheckpointStatement checkpoint);
 }
 
 /// <summary>Verifies the records of an archive, and passes on each block once it is proven to be committed.</summary>
@@ -52,11 +52,21 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
             : $"the record of kind {record.Kind} after block {Last.Height.Number} in {record.File} is altered");
     }
 
+    /// <summary>Takes the end of an epoch, also ahead of its blocks. False if it is invalid.</summary>
+    /// <exception cref="StoreException">It is a second end of its epoch.</exception>
+    public bool Learn(Handover handover) => proofs.Epochs.Chain.ConflictWith(handover) is { } conflict
+        ? throw new StoreException(conflict)
+        : proofs.Epochs.Follow(handover) || proofs.History.EndOf(handover.End.Epoch) == handover.End.Statement;
+
     /// <summary>Returns the number of blocks at the end that lack a commit proof.</summary>
     public int Finish()
     {
         ProveWindow();
-        return FirstAltered() is { } problem ? throw problem : _unproven.Count;
+        if (FirstAltered() is { } problem)
+            throw problem;
+        return proofs.History.WhyNotHead(Proven.Epoch, Proven.Height, Proven.Id) is { } doubt
+            ? throw new StoreException($"the archive does not reach the end of its last epoch, and {doubt}: name a newer archive last")
+            : _unproven.Count;
     }
 
     private static StoreException NotCertified(Block block, string file) =>
@@ -67,12 +77,12 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         var parent = Last;
         _uncommitted.Clear();
         _unproven.Add((block, file));
-        var end = proofs.Epochs.Chain.Since(parent.Epoch).FirstOrDefault()?.End.Statement;
+        var end = proofs.History.EndOf(parent.Epoch);
         if (block.Parent != parent.Id)
             return false;
         if (block.Height > end?.Height)
             return block.Id == end.Value.Opening && Prove(block.Height, block.Id);
-        if (block.Epoch != parent.Epoch)
+        if (block.Epoch != parent.Epoch || proofs.History.Excludes(block.Epoch, block.Height, block.Id))
             return false;
         _window = (_window.Blocks + 1, _window.Bytes + block.Size);
         if (_window.Blocks >= WindowBlocks || _window.Bytes >= WindowBytes)
@@ -80,15 +90,13 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         return true;
     }
 
-    private bool TakeHandover(ReadOnlyMemory<byte> encoded) => proofs.Follow(encoded) is not null
-        // A restart or another archive may repeat it.
-        || (HandoverCodec.TryDecode(encoded) is { } repeated
-            && proofs.Epochs.Chain.Since(repeated.End.Epoch).FirstOrDefault()?.End.Statement == repeated.End.Statement);
+    // A restart or another archive may repeat a handover.
+    private bool TakeHandover(ReadOnlyMemory<byte> encoded) => HandoverCodec.TryDecode(encoded) is { } handover && Learn(handover);
 
     private bool TakeCheckpoint(ReadOnlyMemory<byte> encoded)
     {
-        if (proofs.VerifyCheckpoint(encoded) is not { } checkpoint
-            || (checkpoint.Height > Proven.Height && !Prove(checkpoint.Height, checkpoint.Statement.Block)))
+        if (proofs.VerifyCheckpoint(encoded) is not { Statement: var checkpoint }
+            || (checkpoint.Height > Proven.Height && !Prove(checkpoint.Height, checkpoint.Block)))
         {
             return false;
         }
@@ -127,7 +135,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
             var branch = _unproven.Take(count).Select(entry => entry.Block);
             if (HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not { } block)
                 continue;
-            if (!proofs.IsValid(certificate))
+            if (!proofs.History.IsSigned(certificate))
                 throw FirstAltered() ?? NotCertified(_unproven[count - 1].Block, _unproven[count - 1].File);
             Prove(block.Height, block.Id);
             return;
@@ -153,7 +161,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         foreach (var ((block, file), (child, _)) in _unproven.Zip(_unproven.Skip(1)))
         {
             var hasCertificate = !child.IsOpening && child.Justify.Statement.Phase != Phase.Status;
-            if (hasCertificate && !proofs.IsValid(child.Justify))
+            if (hasCertificate && !proofs.History.IsSigned(child.Justify))
                 return NotCertified(block, file);
             if (child.Parent != block.Id)
                 return new($"block {block.Height.Number} in {file} is altered, or was abandoned: the next block has another parent");

@@ -82,8 +82,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         if (store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored)
             return stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch;
         // The replica has skipped that height with a snapshot.
-        return epochs.Chain.Since(last.Epoch).FirstOrDefault()?.End.Statement is { } end
-            && last.Height >= end.Height && last.Id != end.Closing;
+        return epochs.Chain.History.Excludes(last.Epoch, last.Height, last.Id);
     }
 
     private void BeginBranch()

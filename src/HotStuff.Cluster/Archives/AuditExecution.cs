@@ -36,11 +36,11 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
         }
     }
 
-    public void Certified(CheckpointCertificate checkpoint)
+    public void Certified(CheckpointStatement checkpoint)
     {
         if (checkpoint.Height <= _compared)
             return;
-        if (_snapshots.GetValueOrDefault(checkpoint.Height) != checkpoint.Statement.Snapshot)
+        if (_snapshots.GetValueOrDefault(checkpoint.Height) != checkpoint.Snapshot)
         {
             throw new StoreException(
                 $"the state at height {checkpoint.Height.Number} differs from the certified checkpoint, and was the same at height "

@@ -25,7 +25,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         if (BackupFile is null)
             return Audit(genesis, new KnownEpochs(genesis, []), start: null, execution: null);
         using var stream = File.OpenRead(BackupFile);
-        var backup = new Backup(stream, BackupFile, genesis);
+        var backup = new Backup(stream, BackupFile, WithoutEpochs(genesis));
         return Audit(genesis, new KnownEpochs(genesis, backup.Epochs.Since(Epoch.Genesis)), backup.Committed, execution: null);
     }
 
@@ -33,7 +33,9 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     {
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
-        using var restored = BackupFile is null ? null : OfflineState.OfBackup(genesis, BackupFile, machine, onlyCommitted: true);
+        using var restored = BackupFile is null
+            ? null
+            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, onlyCommitted: true);
         var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
         var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
@@ -43,12 +45,19 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         return report;
     }
 
+    // The backup may be older than the trusted epochs, because the archive connects it to them.
+    private static Genesis WithoutEpochs(Genesis genesis) => genesis.Trusting([]);
+
     private string Audit(Genesis genesis, KnownEpochs epochs, Block? start, AuditExecution? execution)
     {
         start ??= Block.Genesis(genesis.ChainId);
         var tally = new Tally(execution);
         var verifier = new ArchiveVerifier(new HistoryProofs(genesis, epochs), start, tally);
-        foreach (var record in new ArchiveReader(Archives, genesis, start.Height.Next).ReadAll())
+        var reader = new ArchiveReader(Archives, genesis, start.Height.Next);
+        // Most blocks are read from only one archive, so compare the epochs of all first.
+        foreach (var handover in EpochChain.TrustedBy(genesis).Since(Epoch.Genesis).Concat(Archives.Count > 1 ? reader.Handovers() : []))
+            verifier.Learn(handover);
+        foreach (var record in reader.ReadAll())
             verifier.Take(record);
         var unproven = verifier.Finish();
         var last = verifier.Proven;
@@ -90,7 +99,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
             next?.Committed(block);
         }
 
-        public void Certified(CheckpointCertificate checkpoint) => next?.Certified(checkpoint);
+        public void Certified(CheckpointStatement checkpoint) => next?.Certified(checkpoint);
 
         public List<string> Salvages(EpochChain epochs) =>
         [

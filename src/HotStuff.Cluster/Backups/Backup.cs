@@ -17,6 +17,7 @@ internal sealed class Backup
 
     // Newest first, as in the file.
     private readonly List<(long Offset, BlockId Id)> _blocks = [];
+    private readonly CheckpointClaim? _claim;
     private FileRecord _next;
 
     public Backup(Stream stream, string name, Genesis genesis)
@@ -30,18 +31,22 @@ internal sealed class Backup
         SnapshotManifest? manifest = null;
         if (_next.Kind == RecordKind.Checkpoint)
         {
-            Checkpoint = Take(RecordKind.Checkpoint, _proofs.VerifyCheckpoint, "the checkpoint's certificate");
-            manifest = Take(RecordKind.Manifest, encoded => ManifestOf(Checkpoint, encoded), "the snapshot's manifest");
+            _claim = Take(RecordKind.Checkpoint, _proofs.VerifyCheckpoint, "the checkpoint's certificate");
+            manifest = Take(RecordKind.Manifest, encoded => ManifestOf(_claim.Statement, encoded), "the snapshot's manifest");
         }
 
         Certificate = Take(RecordKind.Certificate, _proofs.VerifyCertificate, "the last block's certificate");
         if (Certificate.Statement.Epoch != Epochs.Latest.Epoch)
             throw _file.Altered(_next.Offset, "the last block is not of the latest epoch");
-        var committed = ReadBlocks(Checkpoint?.Statement.Block ?? Block.Genesis(genesis.ChainId).Id);
+        var committed = ReadBlocks(_claim?.Statement.Block ?? Block.Genesis(genesis.ChainId).Id);
+        Checkpoint = _claim is null ? null : CheckpointClaim.Confirmed.WithoutWitnesses(_claim)?.Certificate
+            ?? throw _file.Altered(_next.Offset, "the blocks do not lead from the checkpoint to the end of its epoch");
         Snapshot = manifest is null ? null : new BackupSnapshot(_file, _next.Offset, manifest, genesis.ChainId, _proofs.Epochs);
         Committed = committed ?? Snapshot?.ReadRoot() ?? Block.Genesis(genesis.ChainId);
         Head = Enumerable.Range(0, _blocks.Count).Select(ReadBlock).TakeWhile(block => block.Height > Committed.Height)
             .FirstOrDefault(block => !block.IsEmpty) ?? Committed;
+        if (WhyNotIn(EpochChain.TrustedBy(genesis)) is { } problem)
+            throw new StoreException($"{name} does not fit the epochs in the genesis file: {problem}");
     }
 
     public EpochChain Epochs => _proofs.Epochs.Chain;
@@ -65,11 +70,26 @@ internal sealed class Backup
 
     public long Length => _file.Length;
 
+    /// <summary>Whether only retired keys certify the state, so that the backup's source must be trusted.</summary>
+    public bool HasUnconfirmedState => _claim is { NeedsWitnesses: true };
+
+    /// <summary>Why the backup is not known to be of the history that these epochs have; null if it is.</summary>
+    public string? WhyNotIn(EpochChain known)
+    {
+        if (Epochs.Merge(known.Since(Epoch.Genesis), out var conflict) is not { History: var history } merged)
+            return conflict;
+        var height = new Height((Checkpoint?.Height.Number ?? 0) + _blocks.Count);
+        return history.WhyNotHead(Epochs.Latest.Epoch, height, Certificate.Block)
+            ?? (merged != Epochs && Checkpoint is { Statement.Epoch: var epoch } && history.HasRetiredKeys(epoch)
+                ? $"the keys of epoch {epoch.Number} are retired, so their signatures do not prove the state"
+                : null);
+    }
+
     /// <summary>Whether a block ends the latest epoch. Replicas may then have signed in an epoch that the backup does not know.</summary>
     public static bool IsClosing(Block block, EpochChain epochs) => block.Epoch == epochs.Latest.Epoch && EpochChange.In(block) is not null;
 
-    public static SnapshotManifest? ManifestOf(CheckpointCertificate checkpoint, ReadOnlyMemory<byte> encoded) =>
-        Digest.Of(encoded.Span) == checkpoint.Statement.Snapshot ? SnapshotManifest.TryDecode(encoded.Span) : null;
+    public static SnapshotManifest? ManifestOf(CheckpointStatement checkpoint, ReadOnlyMemory<byte> encoded) =>
+        Digest.Of(encoded.Span) == checkpoint.Snapshot ? SnapshotManifest.TryDecode(encoded.Span) : null;
 
     /// <summary>The blocks after the checkpoint, oldest first.</summary>
     public IEnumerable<Block> ReadBlocks() => Enumerable.Range(0, _blocks.Count).Reverse().Select(ReadBlock);
@@ -106,6 +126,7 @@ internal sealed class Backup
             if (IsClosing(block, Epochs))
                 throw _file.Altered(offset, $"the proof of the end of epoch {block.Epoch.Number} is missing");
             _blocks.Add((offset, id));
+            _claim?.Take(block);
             oldest = [(block, certificate), .. oldest.Take(HistoryProofs.CommitDepth - 1)];
             if (committed is null && (block.IsOpening || Enumerable.Range(1, oldest.Count).Any(CommitsOldest)))
                 committed = block;

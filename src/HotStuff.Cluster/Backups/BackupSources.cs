@@ -1,4 +1,5 @@
 using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
@@ -35,12 +36,16 @@ internal sealed class BackupSources(IReadOnlyList<BackupConnection> replicas, Ti
     }
 
     /// <summary>Returns the replies of all replicas that respond, at least one.</summary>
-    public async Task<List<BackupReply>> AskAllAsync(string what, BackupRequest request)
+    public async Task<List<(ReplicaId From, BackupReply Reply)>> AskAllAsync(string what, BackupRequest request)
     {
         List<string> problems = [];
-        List<BackupReply> replies = [];
+        List<(ReplicaId, BackupReply)> replies = [];
         foreach (var replica in replicas)
-            replies.AddRange(await TryAskAsync(replica, [request], reply => reply, problems) ?? []);
+        {
+            if (await TryAskAsync(replica, [request], reply => reply, problems) is [var only])
+                replies.Add((replica.Replica, only));
+        }
+
         return replies.Count > 0 ? replies : throw Failure(what, problems);
     }
 

@@ -94,7 +94,47 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     {
         await using var sources = new BackupSources(ConnectionsTo(await AskStatusAsync(cancellation)), options.TimeProvider, cancellation);
         var offers = await sources.AskAllAsync("a checkpoint", new BackupRequest { Kind = Kind.Checkpoint });
-        var checkpoint = offers.Select(offer => _proofs.VerifyCheckpoint(BytesOf(offer))).MaxBy(offered => offered?.Height);
+        BackupSourceException? failure = null;
+        foreach (var checkpoint in Rank(offers))
+        {
+            try
+            {
+                await WriteFromAsync(sources, checkpoint, cancellation);
+                return;
+            }
+            catch (BackupSourceException problem) when (!problem.IsFinal)
+            {
+                failure ??= problem;
+            }
+        }
+
+        throw failure ?? new BackupSourceException(
+            $"no replica offers a checkpoint that epoch {Epochs.Latest.Epoch.Number} confirms: try again when that epoch has one");
+    }
+
+    /// <summary>The offers that may be in the history, the highest first. Null stands for all blocks since genesis.</summary>
+    private List<CheckpointCertificate?> Rank(List<(ReplicaId From, BackupReply Reply)> offers)
+    {
+        var decoded = offers.ConvertAll(offer => (offer.From, Offered: HistoryProofs.DecodeCheckpoint(BytesOf(offer.Reply))));
+        return
+        [
+            .. decoded.Select(offer => offer.Offered).Where(offered => offered is null || IsUsable(offered.Value))
+                .Select(offered => offered?.Value).DistinctBy(usable => usable?.Statement).OrderByDescending(usable => usable?.Height),
+        ];
+
+        // Copying the blocks shows whether it is an ancestor of the last one.
+        bool IsUsable(Unverified<CheckpointCertificate> offered)
+        {
+            if (CheckpointClaim.Of(_proofs.History, offered) is not { } claim)
+                return false;
+            foreach (var (from, _) in decoded.Where(offer => offer.Offered?.Value.Statement == claim.Statement))
+                claim.AddWitness(from);
+            return AcceptsStale || !claim.NeedsWitnesses;
+        }
+    }
+
+    private async Task WriteFromAsync(BackupSources sources, CheckpointCertificate? checkpoint, CancellationToken cancellation)
+    {
         var manifest = checkpoint is null ? null : await FetchManifestAsync(sources, checkpoint);
         // Ask again, so that the last block is not below the checkpoint.
         var last = HighestCertificate(await AskStatusAsync(cancellation));
@@ -117,7 +157,9 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
 
     private async Task<ChainStatus> AskStatusAsync(CancellationToken cancellation)
     {
-        var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound, cancellation: cancellation);
+        // Later requests must not lead to another history than the first.
+        var known = Epochs.End is null ? options : options with { Genesis = options.Genesis.Trusting(Epochs.Since(Epoch.Genesis)) };
+        var status = await HotStuffClient.AskStatusAsync(known, includeDigest: false, AnswerBound, cancellation: cancellation);
         if (status.Replicas.All(replica => replica is null))
             throw new BackupSourceException($"no replica answers within {AnswerBound.TotalSeconds:0} s", isFinal: true);
         if (status.WhyOutdated is { } outdated)
@@ -144,13 +186,13 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         .OfType<QuorumCertificate>()
         .Where(certificate => certificate.Statement.Epoch == Epochs.Latest.Epoch)
         .OrderByDescending(certificate => certificate.Step)
-        .FirstOrDefault(_proofs.IsValid) ?? Epochs.End?.Opening ?? Block.GenesisCertificate(options.Genesis.ChainId);
+        .FirstOrDefault(_proofs.History.IsSigned) ?? Epochs.End?.Opening ?? Block.GenesisCertificate(options.Genesis.ChainId);
 
     private static Task<SnapshotManifest> FetchManifestAsync(BackupSources sources, CheckpointCertificate checkpoint) =>
         sources.AskAsync(
             "the snapshot's manifest",
             [Request(Kind.Manifest, checkpoint.Statement.Snapshot)],
-            replies => Backup.ManifestOf(checkpoint, BytesOf(replies[0])));
+            replies => Backup.ManifestOf(checkpoint.Statement, BytesOf(replies[0])));
 
     private async Task CopyBlocksAsync(BackupSources sources, BlockId next, CheckpointCertificate? checkpoint)
     {
@@ -162,6 +204,8 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
             {
                 if (Backup.IsClosing(block, Epochs))
                     throw new BackupSourceException($"epoch {block.Epoch.Number} is ending: try again when the next one has begun");
+                if (block.Height <= checkpoint?.Height)
+                    throw new BackupSourceException($"the checkpoint at height {checkpoint.Height.Number} is of an abandoned history");
                 _file.Append(RecordKind.Block, block.Encoded.Span);
                 next = block.Parent;
             }

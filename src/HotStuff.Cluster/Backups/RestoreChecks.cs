@@ -7,7 +7,9 @@ internal static class RestoreChecks
 {
     /// <summary>A seeded replica learns from the others what it has signed, so they must still know that.</summary>
     public static string? WhyNotRunning(Backup backup, ChainStatus status) =>
-        CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.Quorum
+        status.Epochs is { } epochs && backup.WhyNotIn(epochs) is { } problem
+            ? $"the backup cannot seed a replica: {problem}. Use a newer backup, or start the replica with an empty data directory"
+        : CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.Quorum
             ? null
             : $"{intact} replicas are running with the backup's blocks, and {status.Configuration.Committee.Quorum} are needed to "
                 + "tell this one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
@@ -17,6 +19,7 @@ internal static class RestoreChecks
         status.Configuration.Epoch > backup.Epochs.Latest.Epoch
             ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the backup is of epoch "
                 + $"{backup.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or use a newer backup"
+        : status.Epochs is { } epochs && backup.WhyNotIn(epochs) is { } problem ? problem
         : CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.OneHonest
             ? $"{intact} replicas are running with the backup's blocks, so the chain is not lost: start this replica with an empty data "
                 + "directory, or restore without --lost-chain"

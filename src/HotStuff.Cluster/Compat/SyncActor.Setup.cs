@@ -45,7 +45,7 @@ public sealed partial class SyncActor
             Self = Self,
             Chain = Chain,
             Settings = Settings,
-            VerifierOf = VerifierOf ?? (_ => Verifier),
+            History = () => new ChainHistory(Epoch.Genesis, VerifierOf ?? (_ => Verifier)),
             LimitsIn = _ => Limits,
             Store = Store,
             Backend = HeapState.Unused,

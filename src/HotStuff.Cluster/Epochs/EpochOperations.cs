@@ -46,7 +46,7 @@ internal sealed class EpochOperations(
         if ((EpochRules.WhyNot(current, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
             throw new ConfigurationProblemException($"{file}: {problem}");
         if (next.Configuration.Salvage is { From: var from }
-            && epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
+            && epochs.Known.Chain.History.Latest.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
         {
             throw new ConfigurationProblemException($"{file}: {InventedSalvage}");
         }
@@ -99,7 +99,7 @@ internal sealed class EpochOperations(
 
             var change = next.ToChange(current.Limits);
             if (next.Configuration.Salvage is not null
-                && epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<CommandSegment>(change)).Value is null)
+                && epochs.Known.Chain.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
             {
                 return InventedSalvage;
             }

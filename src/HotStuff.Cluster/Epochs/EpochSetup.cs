@@ -54,7 +54,9 @@ internal sealed class EpochFactory(
         }
 
         var shares = new ShareCache();
+#pragma warning disable RS0030 // The replica ignores this epoch's certificates once it knows the end.
         var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion);
+#pragma warning restore RS0030
         var signer = signerIn(configuration);
         var opening = chain.End?.Opening ?? Block.GenesisCertificate(chain.Latest.ChainId);
         // An earlier epoch's record does not apply: nothing has been signed in this epoch yet.

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using HotStuff.Consensus;
@@ -11,7 +10,6 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class KnownEpochs
 {
-    private readonly ConcurrentDictionary<Epoch, MessageVerifier> _verifiers = new();
     private volatile EpochChain _chain;
     private volatile EpochConfiguration? _next;
     private volatile string? _nextAsJson;
@@ -20,18 +18,20 @@ internal sealed class KnownEpochs
     private volatile ObserverNodes _observers = ObserverNodes.None;
 
     /// <summary>Follows the stored handovers from the genesis file.</summary>
-    /// <exception cref="ConfigurationProblemException">A handover is invalid.</exception>
+    /// <exception cref="ConfigurationProblemException">A handover is invalid, or contradicts the genesis file.</exception>
     public KnownEpochs(Genesis genesis, IEnumerable<Handover> handovers)
     {
-        _chain = EpochChain.Of(genesis);
-        foreach (var handover in handovers)
-            _chain = _chain.Follow(handover)
-                ?? throw new ConfigurationProblemException($"the stored certificate for the end of {handover.End.Epoch} is invalid");
+        Trusted = new Epoch(genesis.Handovers.Length);
+        _chain = EpochChain.TrustedBy(genesis).Merge(handovers, out var problem)
+            ?? throw new ConfigurationProblemException($"the stored epochs do not follow from the genesis file: {problem}");
         _largest = LargestOf(_chain);
         NoteSpeakers();
     }
 
     public EpochChain Chain => _chain;
+
+    /// <summary>The latest epoch that the genesis file lists.</summary>
+    public Epoch Trusted { get; }
 
     /// <summary>The proposed next epoch, if any. Its new validators already follow the chain.</summary>
     public EpochConfiguration? Next => _next is { } next && next.Epoch > _chain.Latest.Epoch ? next : null;
@@ -49,15 +49,6 @@ internal sealed class KnownEpochs
 
     /// <summary>Whether a replica is a past, current or proposed validator or observer.</summary>
     public bool MaySpeak(ReplicaId replica) => _speakers.Contains(replica);
-
-    /// <summary>Null for an unknown epoch.</summary>
-    public MessageVerifier? VerifierOf(Epoch epoch)
-    {
-        var chain = _chain;
-        return chain.Find(epoch) is { } configuration
-            ? _verifiers.GetOrAdd(epoch, _ => MessageVerifier.Create(configuration, chain.UpTo(epoch).End))
-            : null;
-    }
 
     /// <summary>The limits of the latest epoch, with the largest command and block sizes of any known epoch.</summary>
     public ProtocolLimits Largest => _largest;
@@ -84,7 +75,7 @@ internal sealed class KnownEpochs
     /// <summary>Appends the next epoch; false if the handover is not valid for it.</summary>
     public bool Follow(Handover handover)
     {
-        if (handover.End.Epoch != _chain.Latest.Epoch || _chain.Follow(handover) is not { } longer)
+        if (_chain.Follow(handover) is not { } longer)
             return false;
         _chain = longer;
         _largest = LargestOf(longer);

@@ -65,6 +65,7 @@ internal sealed class NodeEpochs
         };
         ClientKeys = genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null;
         Known = new KnownEpochs(genesis, store.Handovers);
+        StoredHistory.Reconcile(store, Known.Chain);
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
         Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion, runtime);
@@ -171,13 +172,6 @@ internal sealed class NodeEpochs
         int latestVersion,
         HostRuntime runtime)
     {
-        // Finish installing a fetched snapshot if a crash interrupted that.
-        if (store.Snapshots.All is [.., { Certificate: not null } fetched] && fetched.Height > store.CommittedHeight
-            && store.Snapshots.LastBlockOf(fetched.Manifest.Digest, genesis.Limits.Largest, genesis.ChainId) is { } root)
-        {
-            store.Restart(root);
-        }
-
         var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion, runtime);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
             throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer must stay at the address that the epoch lists");

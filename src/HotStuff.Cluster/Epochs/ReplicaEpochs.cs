@@ -20,9 +20,20 @@ internal sealed class ReplicaEpochs(
     Action<EpochConfiguration?> invited)
 {
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
+    private readonly HashSet<ReplicaId> _disputing = [];
     private Epoch _current = first.Configuration.Epoch;
 
     public MessageVerifier Verifier { get; private set; } = first.Verifier;
+
+    /// <summary>Receives a conflict about an epoch that this replica has left, or that its genesis file settles.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>The end of the replica's epoch, if it is known already.</summary>
+    public Verified<EndCertificate>? KnownEnd => factory.Known.Chain.EndOf(_current);
+
+    /// <summary>Whether a snapshot is of a later epoch, and was confirmed with all that is known about that epoch's end.</summary>
+    public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current
+        && (factory.Known.Chain.History.EndOf(epoch) is not { } end || end.Closing == fetched.Head);
 
     /// <summary>Begins the next epoch durably. This is rare, so it may block on the disk.</summary>
     public (Replica Replica, Effect Executed) Begin(Effect.BeginEpoch begin)
@@ -51,7 +62,7 @@ internal sealed class ReplicaEpochs(
         if (peers.Find(other.From) is not { } link || (link.IsObserver && other.Message.Epoch > _current))
             return;
         var committee = factory.Known.Chain.Find(_current)!.Committee;
-        var answer = other.Message is EpochEnd end && Learn(end.Handover)
+        var answer = other.Message is EpochEnd end && Learn(end.Handover, other.From)
             ? new Inquiry(self, 0) { InEpoch = end.Epoch.Next }
             : _succession.AnswerTo(committee, other.From, other.Message, factory.Runtime.Time.GetElapsedTime(0));
         // A reply about a later epoch may have been lost. Ask again, but skip the epochs already known.
@@ -65,7 +76,7 @@ internal sealed class ReplicaEpochs(
     /// <summary>Records the current epoch's handover and asks for later ones.</summary>
     public void OnEnd(EpochEnd end, PeersSnapshot peers)
     {
-        if (Learn(end.Handover) && peers.Find(end.From) is { } link)
+        if (Learn(end.Handover, end.From) && peers.Find(end.From) is { } link)
             link.Target.Tell(WireEncoder.Encode(new Inquiry(self, 0) { InEpoch = end.Epoch.Next }, link.Own), ActorRefs.NoSender);
     }
 
@@ -82,6 +93,20 @@ internal sealed class ReplicaEpochs(
         foreach (var handover in chain.Since(Epoch.Genesis))
             succession.Note(handover);
         return succession;
+    }
+
+    /// <summary>Stops the node rather than choose between two histories. Each peer can make it verify one second end.</summary>
+    private bool Learn(Handover handover, ReplicaId peer)
+    {
+        var (chain, epoch) = (factory.Known.Chain, handover.End.Epoch);
+        if (chain.History.EndOf(epoch) is not { } known || known == handover.End.Statement)
+            return Learn(handover);
+        if (!_disputing.Add(peer) || chain.ConflictWith(handover) is not { } conflict)
+            return false;
+        if (epoch >= _current && epoch >= factory.Known.Trusted)
+            throw new ConfigurationProblemException($"{conflict}; {Genesis.AskForRecentFile}");
+        Warn($"{conflict}; this replica follows the first, and {peer} has sent the second");
+        return false;
     }
 
     private bool Learn(Handover handover)

@@ -37,7 +37,12 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     }
 
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
-    public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
+    public void RestoreMissing(Block root)
+    {
+        // Consensus has not seen this snapshot. After a restore, one above the commit may be of the lost history.
+        if (root.Height <= setup.Store.CommittedHeight || root.Epoch != Restoration.LostEpochOf(setup.Store.LoadRecord()))
+            IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
+    }
 
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
     public static void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState());

@@ -68,7 +68,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             return ClientDisconnect.BadMessage;
 
         var statement = ConnectionStatements.OpenSession(options.Committee.Chain, options.Replica, client, _nonce);
-        var hasKey = client == ClientId.Of(options.Committee.Chain, client.Birth, open.SessionKey.Span)
+        // The client may have learned of a salvage just before this replica.
+        var hasKey = client.BelongsTo(options.Committee.Chain, open.SessionKey.Span, options.CurrentLimits.History + 1)
             && keys.Verify(open.SessionKey.Span, statement, open.Signature.Span);
         return hasKey ? null : ClientDisconnect.BadSignature;
     }

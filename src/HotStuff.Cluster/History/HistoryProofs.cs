@@ -13,7 +13,9 @@ internal sealed class HistoryProofs(Genesis genesis, KnownEpochs? known = null)
 
     private readonly ProtocolLimits _limits = genesis.Limits.Largest;
 
-    public KnownEpochs Epochs { get; } = known ?? new(genesis, []);
+    public KnownEpochs Epochs { get; } = known ?? new(genesis.Trusting([]), []);
+
+    public ChainHistory History => Epochs.Chain.History;
 
     /// <summary>Big-endian: epoch (8), height (8), block (32), manifest digest (32), signature.</summary>
     public static byte[] Encode(CheckpointCertificate certificate)
@@ -52,20 +54,19 @@ internal sealed class HistoryProofs(Genesis genesis, KnownEpochs? known = null)
     public Handover? Follow(ReadOnlyMemory<byte> encoded) =>
         HandoverCodec.TryDecode(encoded) is { } handover && Epochs.Follow(handover) ? handover : null;
 
-    public bool IsValid(QuorumCertificate certificate) => certificate.Statement.Phase != Phase.Status
-        && Epochs.VerifierOf(certificate.Statement.Epoch)?.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null;
-
     public QuorumCertificate? VerifyCertificate(ReadOnlyMemory<byte> encoded) =>
-        CertificateCodec.TryRead(ref encoded) is { } certificate && encoded.IsEmpty && IsValid(certificate) ? certificate : null;
+        CertificateCodec.TryRead(ref encoded) is { } certificate && encoded.IsEmpty && History.IsSigned(certificate) ? certificate : null;
 
-    public CheckpointCertificate? VerifyCheckpoint(ReadOnlyMemory<byte> encoded)
+    public CheckpointClaim? VerifyCheckpoint(ReadOnlyMemory<byte> encoded) =>
+        DecodeCheckpoint(encoded) is { } offered ? CheckpointClaim.Of(History, offered) : null;
+
+    public static Unverified<CheckpointCertificate>? DecodeCheckpoint(ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
         var statement = new CheckpointStatement(
             new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), reader.Digest());
         if (reader.Failed || reader.Remaining > Signature.MaxSize)
             return null;
-        var certificate = new CheckpointCertificate(statement, new Signature(encoded[StatementBytes..]));
-        return Epochs.VerifierOf(statement.Epoch)?.Verify(new Unverified<CheckpointCertificate>(certificate)).Value?.Value;
+        return new(new CheckpointCertificate(statement, new Signature(encoded[StatementBytes..])));
     }
 }

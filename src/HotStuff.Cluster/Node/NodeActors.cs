@@ -287,8 +287,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Self = opened.Self,
             Chain = genesis.ChainId,
             Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
-            VerifierOf = _epochs.Known.VerifierOf,
-            LatestEpoch = () => _epochs.Known.Chain.Latest.Epoch,
+            History = () => _epochs.Known.Chain.History,
             LimitsIn = _epochs.Known.LimitsIn,
             Store = _store,
             Backend = _backend,
@@ -322,7 +321,10 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private ReplicaEpochs CreateEpochs(CurrentEpoch current, IActorRef peers, IReadOnlyList<IActorRef> informed)
     {
         var transitions = new EpochTransitions(opened.Self, _epochs, _system, peers, VerifyHandshake, ClientSignatures);
-        return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.OnInvited);
+        return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.OnInvited)
+        {
+            Warn = line => opened.System.Log.Error("{0}", line),
+        };
     }
 
     /// <summary>

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
 using HotStuff.Storage;
+using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
@@ -55,7 +56,9 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup.Crypto.Tell(new ConsensusReady(Self));
         _setup.Gateway.Tell(new ConsensusReady(Self));
         _setup.Recorder?.Start(_setup.Replica);
-        Process(new ReplicaEvent.Started());
+        Step(new ReplicaEvent.Started());
+        ApplyKnownEnd();
+        DrainFollowUps();
     }
 
     /// <inheritdoc/>
@@ -140,13 +143,31 @@ public sealed partial class ConsensusActor : UntypedActor
     /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
     private void OnLocalEvent(ReplicaEvent happened, IActorRef? sender)
     {
-        if (happened is ReplicaEvent.CheckpointFetched fetched && fetched.Root.Value.Epoch > _setup.Replica.Epoch
-            && _setup.Epochs is { } epochs)
-            EnterFrom(fetched, epochs);
+        if (happened is ReplicaEvent.CheckpointFetched fetched)
+            OnCheckpoint(fetched);
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
             Process(happened);
         if (happened is ReplicaEvent.BlocksFetched)
             sender!.Tell(SyncActor.ChunkTaken.Instance);
+    }
+
+    // The end of the snapshot's epoch may have become known since the fetch.
+    private void OnCheckpoint(ReplicaEvent.CheckpointFetched fetched)
+    {
+        var root = fetched.Root.Value;
+        if (_setup.Replica.Admits(fetched))
+            Process(fetched);
+        else if (_setup.Epochs is { } epochs && epochs.MayEnterAt(fetched))
+            EnterFrom(fetched, epochs);
+        else
+            _setup.Sync.Tell(new SyncInput.SnapshotRejected(root.Id));
+    }
+
+    // Before any message of a peer, which could lead the replica onto an abandoned branch.
+    private void ApplyKnownEnd()
+    {
+        if (_setup.Epochs?.KnownEnd is { } end)
+            Step(new ReplicaEvent.EndCertificateFormed(end));
     }
 
     private void OnOperator(OperatorRequest request)
@@ -292,5 +313,6 @@ public sealed partial class ConsensusActor : UntypedActor
         _operated.Enter(_setup);
         foreach (var input in firstInputs)
             Step(input);
+        ApplyKnownEnd();
     }
 }

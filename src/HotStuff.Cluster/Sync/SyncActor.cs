@@ -32,7 +32,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
         {
             Self = setup.Self,
             Store = new SyncStore(setup.Store, setup.Backend, setup.Chain),
-            VerifierOf = setup.VerifierOf,
+            History = setup.History,
             LimitsIn = setup.LimitsIn,
             MaxResponseBytes = setup.Settings.MaxResponseBytes,
             RequestTimeout = setup.Settings.RequestTimeout,
@@ -68,6 +68,9 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                 _executor = Sender;
                 Handle(new SyncInput.FetchState());
                 break;
+            case SyncInput.SnapshotRejected rejected:
+                Handle(rejected);
+                break;
             case ChunkTaken:
                 Handle(new SyncInput.BlocksTaken());
                 break;
@@ -96,8 +99,8 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
     /// <summary>Verifying a checkpoint takes its epoch, which no other message of an idle chain would reveal.</summary>
     private void AskForUnknownEpochs(ReplicaId peer, SyncResponse response)
     {
-        if (response is SyncResponse.Blocks { Checkpoint: { } offered } && _setup.LatestEpoch?.Invoke() is { } latest
-            && offered.Value.Statement.Epoch > latest && _peers.Find(peer) is { } link)
+        if (response is SyncResponse.Blocks { Checkpoint: { } offered } && _setup.History() is { LatestEpoch: var latest } history
+            && !history.Knows(offered.Value.Statement.Epoch) && _peers.Find(peer) is { } link)
         {
             link.Target.Tell(WireEncoder.Encode(new Inquiry(_setup.Self, 0) { InEpoch = latest }, link.Own), ActorRefs.NoSender);
         }
@@ -132,12 +135,12 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                 break;
             case SyncEffect.DeliverBlocks fetched:
                 _runtime.Reached(RarePath.BlocksFetched);
-                _consensus.Tell(new ReplicaEvent.BlocksFetched(fetched.Blocks));
+                _consensus.Tell(fetched.Fetched);
                 break;
             case SyncEffect.DeliverSnapshot fetched:
                 _runtime.Reached(fetched.IsForState ? RarePath.MissingStateFetched : RarePath.SnapshotFetched);
                 _setup.Counters.FetchedSnapshot();
-                (fetched.IsForState ? _executor : _consensus).Tell(new ReplicaEvent.CheckpointFetched(fetched.Root));
+                (fetched.IsForState ? _executor : _consensus).Tell(fetched.Fetched);
                 break;
             case SyncEffect.CountBlocks blocks:
                 _setup.Counters.Fetched(blocks.Count);

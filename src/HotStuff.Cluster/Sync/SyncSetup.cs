@@ -16,11 +16,7 @@ internal sealed record SyncSetup
 
     public required SyncSettings Settings { get; init; }
 
-    /// <summary>Finds the verifier of any known epoch; returns null for others.</summary>
-    public required Func<Epoch, MessageVerifier?> VerifierOf { get; init; }
-
-    /// <summary>The latest known epoch; null if the replica does not follow epochs.</summary>
-    public Func<Epoch>? LatestEpoch { get; init; }
+    public required Func<ChainHistory> History { get; init; }
 
     public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;
@@ -29,8 +30,14 @@ internal sealed class SyncStore(IReplicaStore store, IStateBackend backend, Chai
     public ReadOnlyMemory<byte> ReadPages(SnapshotManifest manifest, ReadOnlyMemory<byte> runs) =>
         backend.FormatOf(manifest).ReadPages(manifest, runs);
 
-    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
-        store.Snapshots.Fetch(manifest, certificate);
+    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointClaim.Confirmed checkpoint) =>
+        store.Snapshots.Fetch(manifest, checkpoint.Certificate);
+
+    public void Discard(BlockId root)
+    {
+        if (store.Snapshots.All.FirstOrDefault(one => one.Manifest.Block == root) is { } stored && FindCommitted(stored.Height)?.Id != root)
+            store.Snapshots.Remove(stored.Manifest.Digest);
+    }
 
     public PageFetch? BeginPages(SnapshotManifest manifest) => backend.FormatOf(manifest).BeginFetch(manifest);
 

@@ -61,7 +61,7 @@ internal sealed class EvidenceCommand : HostCommand
     }
 
     private static bool IsProven(Evidence evidence, EpochChain epochs) =>
-        epochs.Find(EpochOf(evidence)) is { } epoch && MessageVerifier.Create(epoch, epochs.UpTo(epoch.Epoch).End).Proves(evidence);
+        epochs.History.Proves(EpochOf(evidence), evidence);
 
     private static Epoch EpochOf(Evidence evidence) => evidence switch
     {

@@ -53,8 +53,11 @@ internal static class EpochFile
     }
 
     /// <summary>Decodes the terms without validating them.</summary>
-    public static EpochTerms DecodeTerms(JsonFields fields) => (GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica) with
+    public static EpochTerms DecodeTerms(JsonFields fields) => DecodeTerms(fields, GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica));
+
+    private static EpochTerms DecodeTerms(JsonFields fields, EpochTerms common) => (common with
     {
+        Limits = common.Limits with { History = fields.Has("history") ? fields.Integer("history", 1, int.MaxValue) : 0 },
         ChainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size))),
         Epoch = new Epoch(fields.Integer("epoch", 1, int.MaxValue)),
         StateMachineVersion = fields.Integer("stateMachineVersion", 1, int.MaxValue),

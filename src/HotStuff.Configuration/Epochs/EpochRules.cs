@@ -33,6 +33,8 @@ internal static class EpochRules
             return "the version of the chain's blocks cannot be changed: replicas read the blocks of all epochs with it";
         if (next.Limits.TypedFormat < current.Limits.TypedFormat)
             return $"the typed format is {current.Limits.TypedFormat} and cannot go back to {next.Limits.TypedFormat}";
+        if (next.Limits.History - current.Limits.History is not 0 and var step && (step != 1 || next.Salvage is null))
+            return $"history is {next.Limits.History} after {current.Limits.History}; only a salvage changes it, by adding 1";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need a grant cannot be changed, only the list of authorities";
         if (WhyFinal(current, next) is { } final)

@@ -35,15 +35,18 @@ internal static class EpochWarnings
     {
         if (next.Nodes.Where(node => !Ascii.IsValid(node.Address.Host)).ToList() is [_, ..] foreign)
             yield return $"the host of {Names(foreign)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
-        if (next.Salvage is { From: var from })
+        if (next.Salvage is { From: var from, IsExact: var isExact })
         {
-            yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number} or above, "
-                + "and later blocks may be lost, even if clients received results for them";
+            yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number}"
+                + (isExact ? ", and all later blocks are lost" : " or above, as the replicas' disks decide, and later blocks may be lost")
+                + ", even if clients received results for them";
         }
     }
 
     private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)
     {
+        if (next is { Salvage: not null, Limits.SignedCommands: true } && next.Limits.History == current.Limits.History)
+            yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
         var (before, after) = (current.Limits, next.Limits);
         if (next.NextReplica - current.NextReplica - Missing(next.Nodes, current.Nodes).Count is > 0 and var skipped)
             yield return $"{skipped} replica numbers are skipped, and can never be used";

@@ -86,6 +86,7 @@ public sealed class NextEpoch
             {
                 BatchDigests = current.Limits.BatchDigests,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
+                History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
             },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
             Commitments = commitments is null ? current.Commitments : [.. commitments],

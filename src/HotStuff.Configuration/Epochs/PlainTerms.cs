@@ -40,6 +40,7 @@ internal static class PlainTerms
         ("blocks", "block format", "1 or 2"),
         ("typedFormat", "typed format", "1"),
         ("salvage", "salvage", null),
+        ("history", "history to which client sessions are bound", null),
         ("nextReplica", "next free replica number", null),
         ("commitments", "group key commitment", null),
         ("validators.host", "host", null),
@@ -113,6 +114,7 @@ internal static class PlainTerms
     [
         new("salvage", "salvage resumes in view", AsTime(salvage.View)),
         new("salvage", "salvage continues from block", salvage.From.Block.Hash.ToString()),
+        new("salvage", "salvage keeps later blocks that a replica has", salvage.IsExact ? "no" : "yes"),
         new(
             "salvage",
             "salvage block was certified in",

@@ -11,8 +11,14 @@ public sealed class Genesis
     /// <summary>File format version.</summary>
     public const int FileVersion = 1;
 
-    /// <summary>Maximum file size in bytes.</summary>
+    /// <summary>Bytes that suffice for a file without later epochs. With them, it may be 32 times as large.</summary>
     public const int MaxFileBytes = 1024 * 1024;
+
+    /// <summary>What to do about two conflicting histories.</summary>
+    internal const string AskForRecentFile =
+        "get a genesis file with the recent epochs from an owner whom you trust (hotstuff epoch status --genesis-out)";
+
+    private const int MaxBytesWithHandovers = 32 * MaxFileBytes;
 
     /// <summary>Checks the terms. Errors name <paramref name="source"/>.</summary>
     internal Genesis(string source, EpochTerms terms)
@@ -58,6 +64,9 @@ public sealed class Genesis
     /// <summary>Empty unless the file was assembled from member files.</summary>
     internal IReadOnlyList<Founder> Founders { get; init; } = [];
 
+    /// <summary>The ends of the epochs that the reader of this file trusts, in order. They are not part of the chain id.</summary>
+    internal ImmutableArray<Handover> Handovers { get; private set; } = [];
+
     /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(
@@ -72,7 +81,7 @@ public sealed class Genesis
 
     /// <summary>Reads a genesis file.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
-    public static Genesis Load(string path) => GenesisFile.Decode(path, ConfigurationFile.Read(path, MaxFileBytes));
+    public static Genesis Load(string path) => GenesisFile.Decode(path, ConfigurationFile.Read(path, MaxBytesWithHandovers));
 
     /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
@@ -83,4 +92,12 @@ public sealed class Genesis
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
+
+    /// <summary>A copy with other <see cref="Handovers"/>.</summary>
+    internal Genesis Trusting(IEnumerable<Handover> handovers)
+    {
+        var copy = (Genesis)MemberwiseClone();
+        copy.Handovers = [.. handovers];
+        return copy;
+    }
 }

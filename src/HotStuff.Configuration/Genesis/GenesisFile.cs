@@ -27,7 +27,13 @@ internal static class GenesisFile
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static byte[] Encode(Genesis genesis) => ToBytes(Encode(genesis.Terms));
+    public static byte[] Encode(Genesis genesis)
+    {
+        var json = Encode(genesis.Terms);
+        if (!genesis.Handovers.IsEmpty)
+            json[HandoverList.Key] = HandoverList.Encode(genesis.Handovers);
+        return ToBytes(json);
+    }
 
     /// <summary>Encodes the terms of any epoch. Digests depend on the order of the JSON keys.</summary>
     public static JsonObject Encode(EpochTerms terms)
@@ -59,6 +65,8 @@ internal static class GenesisFile
             json["commitments"] = Texts(terms.Commitments);
         if (terms.Salvage is { } salvage)
             json["salvage"] = Convert.ToHexStringLower(salvage.Encode());
+        if (isLater && terms.Limits.History > 0)
+            json["history"] = terms.Limits.History;
         return json;
     }
 
@@ -69,8 +77,9 @@ internal static class GenesisFile
         var members = fields.Has(Members) ? fields.Objects(Members, 1, Committee.MaxSize) : [];
         if (members.Count > 0 && terms.Validators.All(validator => validator.ShareKey.Length == 0))
             throw new ConfigurationProblemException($"{file}: the key ceremony is unfinished; hotstuff member check continues it");
+        var handovers = fields.Has(HandoverList.Key) ? HandoverList.Decode(fields) : [];
         fields.NoOthers();
-        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] };
+        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] }.Trusting(handovers);
     }
 
     /// <summary>Decodes the JSON keys that all epochs have, without validating the values.</summary>

@@ -10,11 +10,11 @@ public sealed class ClientSigner : IClientSigner, IDisposable
 {
     private readonly Key _key;
 
-    private ClientSigner(ChainId chain, Height birth, Key key)
+    private ClientSigner(ChainId chain, Height birth, Key key, int history = 0)
     {
         _key = key;
         PublicKey = key.Export(KeyBlobFormat.RawPublicKey);
-        Client = ClientId.Of(chain, birth, PublicKey.Span);
+        Client = ClientId.Of(chain, birth, PublicKey.Span).In(history);
     }
 
     /// <inheritdoc/>
@@ -23,17 +23,24 @@ public sealed class ClientSigner : IClientSigner, IDisposable
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
-    /// <summary>Generates a session key.</summary>
+    /// <summary>Generates a session key that is valid until the chain's first salvage.</summary>
     /// <param name="chain">The chain.</param>
     /// <param name="birth">A height that the chain has reached. The higher it is, the longer replicas remember the session.</param>
     public static ClientSigner Create(ChainId chain, Height birth) => new(chain, birth, Key.Create(SignatureAlgorithm.Ed25519));
 
+    /// <summary>Generates a session key that is valid from this epoch until the next salvage.</summary>
+    public static ClientSigner CreateIn(EpochConfiguration epoch, Height birth)
+    {
+        ArgumentNullException.ThrowIfNull(epoch);
+        return new(epoch.ChainId, birth, Key.Create(SignatureAlgorithm.Ed25519), epoch.Limits.History);
+    }
+
     /// <summary>Creates a session from a secret of 32 random bytes, and erases them.</summary>
-    internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret)
+    internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret, int history = 0)
     {
         var key = Key.Import(SignatureAlgorithm.Ed25519, secret, KeyBlobFormat.RawPrivateKey);
         System.Security.Cryptography.CryptographicOperations.ZeroMemory(secret);
-        return new ClientSigner(chain, birth, key);
+        return new ClientSigner(chain, birth, key, history);
     }
 
     /// <inheritdoc/>

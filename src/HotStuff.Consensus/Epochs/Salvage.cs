@@ -10,7 +10,7 @@ namespace HotStuff.Consensus;
 /// <param name="From">QC to resume from, unless enough replicas know a later one.</param>
 /// <remarks>
 /// Encoded before the configuration in the change: tag "hotstuff/salvage/1", view (8, big-endian), certificate
-/// (<see cref="CertificateCodec"/>).
+/// (<see cref="CertificateCodec"/>). An exact decision has the tag "hotstuff/restore/1".
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Salvage(View View, QuorumCertificate From)
@@ -19,6 +19,11 @@ public sealed record Salvage(View View, QuorumCertificate From)
 
     /// <summary>Lowest salvage view: 3,500 years away at 10,000 views a second.</summary>
     public static View FirstView => new(1L << 50);
+
+    /// <summary>Whether the old history ends exactly at <see cref="From"/>, whatever a replica still has. A restore needs that.</summary>
+    internal bool IsExact { get; init; }
+
+    private static ReadOnlySpan<byte> ExactTag => "hotstuff/restore/1"u8;
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/salvage/1"u8;
 
@@ -37,7 +42,7 @@ public sealed record Salvage(View View, QuorumCertificate From)
     {
         var encoded = new byte[Header];
         var writer = new CanonicalWriter(encoded);
-        writer.Tag(Tag);
+        writer.Tag(IsExact ? ExactTag : Tag);
         writer.Int64(View.Number);
         return [.. encoded, .. CertificateCodec.Encode(From)];
     }
@@ -46,7 +51,9 @@ public sealed record Salvage(View View, QuorumCertificate From)
     public static Salvage? TryRead(ref ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
-        if (!reader.Take(reader.Byte()).SequenceEqual(Tag))
+        var tag = reader.Take(reader.Byte());
+        var isExact = tag.SequenceEqual(ExactTag);
+        if (!isExact && !tag.SequenceEqual(Tag))
             return null;
         var view = new View(reader.Int64());
         if (reader.Failed)
@@ -55,6 +62,6 @@ public sealed record Salvage(View View, QuorumCertificate From)
         if (CertificateCodec.TryRead(ref rest) is not { } from)
             return null;
         encoded = rest;
-        return new Salvage(view, from);
+        return new Salvage(view, from) { IsExact = isExact };
     }
 }

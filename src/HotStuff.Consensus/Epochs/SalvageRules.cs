@@ -59,6 +59,19 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
 
     public bool Covers(View view) => Decision is { } salvage && salvage.View <= view;
 
+    /// <summary>
+    /// Whether a block is of the history that a restore gives up. Until the owners have decided where that history ends, a restored
+    /// replica takes nothing more of it. Otherwise the holder of an old disk would decide.
+    /// </summary>
+    public bool Abandons(View view, BlockId block) => view < Salvage.FirstView
+        && (Decision is { } salvage
+            ? salvage.IsExact && view >= salvage.From.View && block != salvage.From.Block
+            : safety.Record.Floor >= Salvage.FirstView && block != safety.HighQc.Block);
+
+    /// <summary>Whether a batch may be ordered in a view. After the skip, a faulty leader could otherwise order lost commands.</summary>
+    public static bool Allows(View view, CommandSegment batch) =>
+        view < Salvage.FirstView || (EpochChange.IsChange(batch) && EpochChange.SalvageOf(batch) is not null);
+
     /// <summary>Whether a block forks below the salvage point or, bypassing statuses, below this replica's last vote.</summary>
     public bool ForksTooLow(Block block) =>
         Covers(block.View)

@@ -177,6 +177,16 @@ public readonly record struct ClientId(UInt128 Value) : IComparable<ClientId>
             ((UInt128)(ulong)birth.Number << KeyBits) | (System.Buffers.Binary.BinaryPrimitives.ReadUInt128BigEndian(hash) >> BirthBits));
     }
 
+    /// <summary>Binds a derived id to a <see cref="ProtocolLimits.History"/>. History 0 leaves it unchanged.</summary>
+    internal ClientId In(int history) => new(Value ^ (uint)history);
+
+    /// <summary>The history in which this id belongs to a session key; null if it does not belong to the key.</summary>
+    internal int? HistoryOf(ChainId chain, ReadOnlySpan<byte> sessionKey) =>
+        (Value ^ Of(chain, Birth, sessionKey).Value) is var history && history <= int.MaxValue ? (int)history : null;
+
+    /// <summary>Whether this id belongs to a session key in any history up to the given one.</summary>
+    internal bool BelongsTo(ChainId chain, ReadOnlySpan<byte> sessionKey, int history) => HistoryOf(chain, sessionKey) <= history;
+
     /// <summary>
     /// Randomized per process against hash flooding. Uses 32-bit parts, because <see cref="HashCode"/> mixes only the XOR of a 64-bit
     /// value's halves.

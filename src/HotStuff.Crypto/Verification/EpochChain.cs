@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.ComponentModel;
 using HotStuff.Consensus;
@@ -10,11 +11,13 @@ public sealed class EpochChain
 {
     private readonly ImmutableArray<EpochConfiguration> _configurations;
     private readonly ImmutableArray<Handover> _handovers;
+    private readonly ConcurrentDictionary<Epoch, MessageVerifier> _verifiers = new();
 
     private EpochChain(ImmutableArray<EpochConfiguration> configurations, ImmutableArray<Handover> handovers)
     {
         _configurations = configurations;
         _handovers = handovers;
+        History = new ChainHistory(Latest.Epoch, VerifierOf, this);
     }
 
     /// <summary>The latest known epoch.</summary>
@@ -22,6 +25,8 @@ public sealed class EpochChain
 
     /// <summary>End certificate of the previous epoch; null in epoch 0.</summary>
     public EndCertificate? End => _handovers.IsEmpty ? null : _handovers[^1].End;
+
+    internal ChainHistory History { get; }
 
     /// <summary>Starts at epoch 0.</summary>
     public static EpochChain Of(Genesis genesis) => new([EpochConfiguration.Of(genesis)], []);
@@ -40,14 +45,62 @@ public sealed class EpochChain
     public EpochChain? Follow(Handover handover)
     {
         ArgumentNullException.ThrowIfNull(handover);
-        return MessageVerifier.Create(Latest, End).Verify(new Unverified<EpochEnd>(new EpochEnd(default, handover))).Value is null
-            ? null
-            : Add(handover);
+        return handover.End.Epoch == Latest.Epoch && IsSigned(handover) ? Add(handover) : null;
     }
+
+    /// <summary>The epochs that a genesis file lists, which its reader trusts.</summary>
+    /// <exception cref="ConfigurationProblemException">One is invalid.</exception>
+    internal static EpochChain TrustedBy(Genesis genesis) => Of(genesis).Merge(genesis.Handovers, out var problem)
+        ?? throw new ConfigurationProblemException($"the handovers in the genesis file are damaged: {problem}");
+
+    /// <summary>Null unless the epoch is known to have ended.</summary>
+    internal Handover? HandoverOf(Epoch ended) =>
+        ended.Number >= 0 && ended.Number < _handovers.Length ? _handovers[(int)ended.Number] : null;
+
+    /// <summary>The certificate that ended an epoch; null unless it is known.</summary>
+    internal Verified<EndCertificate>? EndOf(Epoch ended) => HandoverOf(ended) is { } handover ? new(handover.End) : null;
+
+    /// <summary>Adds the untrusted handovers that are new. Null and a problem if one is invalid, or is of another history.</summary>
+    internal EpochChain? Merge(IEnumerable<Handover> handovers, out string problem)
+    {
+        var known = this;
+        foreach (var handover in handovers)
+        {
+            if (known.HandoverOf(handover.End.Epoch)?.End.Statement == handover.End.Statement)
+                continue;
+            if (known.Follow(handover) is not { } longer)
+            {
+                problem = known.ConflictWith(handover)
+                    ?? $"the end of epoch {handover.End.Epoch.Number} is not signed by a quorum of that epoch";
+                return null;
+            }
+
+            known = longer;
+        }
+
+        problem = "";
+        return known;
+    }
+
+    /// <summary>Describes the conflict if a quorum has signed a second end of an epoch; otherwise null.</summary>
+    internal string? ConflictWith(Handover handover) =>
+        History.EndOf(handover.End.Epoch) is { } known && handover.End.Statement is var other && other != known && IsSigned(handover)
+            ? $"there are two conflicting histories: the keys of epoch {known.Epoch.Number} have signed its end both at height "
+                + $"{known.Height.Number} (block {known.Closing}) and at height {other.Height.Number} (block {other.Closing})"
+            : null;
 
     /// <summary>Appends a verified handover; null unless it encodes the next epoch as <see cref="NextEpoch.ToChange"/> does.</summary>
     internal EpochChain? Add(Handover handover) =>
         NextEpoch.TryRead(handover.Change) is { } next && next.Configuration.Epoch == Latest.Epoch.Next
             ? new EpochChain(_configurations.Add(next.Configuration), _handovers.Add(handover))
             : null;
+
+    private bool IsSigned(Handover handover) =>
+        VerifierOf(handover.End.Epoch)?.Verify(new Unverified<EpochEnd>(new EpochEnd(default, handover))).Value is not null;
+
+#pragma warning disable RS0030 // Only ChainHistory gets these verifiers.
+    private MessageVerifier? VerifierOf(Epoch epoch) => Find(epoch) is null
+        ? null
+        : _verifiers.GetOrAdd(epoch, known => MessageVerifier.Create(Find(known)!, HandoverOf(new Epoch(known.Number - 1))?.End));
+#pragma warning restore RS0030
 }

@@ -11,6 +11,9 @@ public sealed partial class MessageVerifier
     public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares, IClientKeys? clients)
         : this(committee, scheme, identities, shares) => _clients = clients;
 
+    // Batches of earlier histories stay valid, because they may still wait in honest mempools. The client table does not run them.
+    private int History { get; init; }
+
     /// <summary>
     /// Verifies that the client id is bound to the session key, and that this key signed the commands for this chain. The check is
     /// stateless, so all replicas agree. Chains without client signatures accept only unsigned commands.
@@ -44,7 +47,7 @@ public sealed partial class MessageVerifier
         var key = CacheKey(segment, statement);
         if (_segments.Contains(key))
             return null;
-        if (client != ClientId.Of(_committee.Chain, client.Birth, proof.SessionKey.Span)
+        if (!client.BelongsTo(_committee.Chain, proof.SessionKey.Span, History)
             || !_clients.Verify(proof.SessionKey.Span, statement, proof.Signature.Bytes.Span))
         {
             return Refusal.UnsignedCommands;

@@ -52,7 +52,10 @@ public sealed partial class MessageVerifier
             shares,
             clients,
             before?.Opening,
-            new ApprovedChanges(configuration, latestVersion));
+            new ApprovedChanges(configuration, latestVersion))
+        {
+            History = configuration.Limits.History,
+        };
     }
 
     /// <summary>Verifies that a replica executed the closing block.</summary>

@@ -50,7 +50,7 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
         {
             Self = replica.Id,
             Store = this,
-            VerifierOf = VerifierOf,
+            History = () => new ChainHistory(replica.Epoch.Committee.Epoch, VerifierOf),
             LimitsIn = _ => SimulatedCheckpoints.Limits,
             MaxResponseBytes = MaxResponseBytes,
             RequestTimeout = TimeoutOf(cluster),
@@ -88,8 +88,13 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
             replica.Disk.Keep(block);
     }
 
-    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
-        new MemorySnapshots().Fetch(manifest, certificate);
+    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointClaim.Confirmed checkpoint) =>
+        new MemorySnapshots().Fetch(manifest, checkpoint.Certificate);
+
+    public void Discard(BlockId root)
+    {
+        // BeginChunks keeps nothing.
+    }
 
     public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits) => cluster.Checkpoints.At(manifest.Height).Block;
 
@@ -139,10 +144,11 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
                 break;
             case SyncEffect.DeliverBlocks fetched:
                 Post(new SyncInput.BlocksTaken());
-                replica.Advance(new ReplicaEvent.BlocksFetched(fetched.Blocks));
+                replica.Advance(fetched.Fetched);
                 break;
             case SyncEffect.DeliverSnapshot fetched:
-                replica.Advance(new ReplicaEvent.CheckpointFetched(fetched.Root));
+                // These replicas keep no handovers, and their peers offer only committed checkpoints. The node simulator has the others.
+                replica.Advance(fetched.Fetched with { Head = null });
                 break;
             case SyncEffect.CountRefusal or SyncEffect.CountBlocks or SyncEffect.Log:
                 break;

@@ -80,6 +80,9 @@ public sealed class ClientTable
 
     internal IExecutionObserver? Observer { get; set; }
 
+    /// <summary>The chain to which session ids are bound.</summary>
+    internal ChainId Chain { get; set; }
+
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
 
@@ -92,9 +95,11 @@ public sealed class ClientTable
     /// <summary>Counters since process start. Not replicated.</summary>
     public ClientTableCounters Counters { get; private init; } = new();
 
-    /// <summary>Adopts an epoch's limits, evicting the oldest sessions and results as needed.</summary>
+    /// <summary>Adopts an epoch's limits, evicting the oldest sessions and results as needed. A salvage ends all sessions.</summary>
     internal void Enter(ProtocolLimits limits, Height height)
     {
+        while (limits.History != _limits.History && _sessions.Count > 0)
+            EvictOne();
         _limits = limits;
         AdoptAuthorities(height.Number);
         _results = new ReplyWriter(limits);
@@ -204,7 +209,7 @@ public sealed class ClientTable
             return session;
         }
 
-        if (_limits.Format.ExpiresSessions && (MayHaveBeenEvicted(segment) || segment.Client.Birth > height))
+        if (_limits.Format.ExpiresSessions && (MayHaveBeenEvicted(segment) || segment.Client.Birth > height || IsOfLostHistory(segment)))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
@@ -216,6 +221,9 @@ public sealed class ClientTable
             EvictOne();
         return Open(segment.Client, new SequenceWindow());
     }
+
+    private bool IsOfLostHistory(CommandSegment segment) =>
+        _limits.History > 0 && segment.Proof is { } proof && segment.Client.HistoryOf(Chain, proof.SessionKey.Span) != _limits.History;
 
     private bool MayHaveBeenEvicted(CommandSegment segment) =>
         segment.Client.Birth.Number <= _forgottenBirth && _shares?.StartsNewSession(segment) != true;

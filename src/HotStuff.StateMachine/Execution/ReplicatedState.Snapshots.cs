@@ -195,6 +195,7 @@ public sealed partial class ReplicatedState
     private void Install(Head head)
     {
         (_epoch, _limits) = (head.Last?.Epoch ?? Epoch.Genesis, head.Limits);
+        head.Clients.Chain = _clients.Chain;
         _clients = head.Clients;
         _clients.Inspector = Inspector;
         _digest = null;

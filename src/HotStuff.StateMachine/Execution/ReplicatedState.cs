@@ -41,7 +41,7 @@ public sealed partial class ReplicatedState
         if (limits.Authorities is not null)
             ArgumentNullException.ThrowIfNull(verify);
         Inspector = new Inspector(machine, hasAuthorities: limits.Authorities is not null);
-        _clients = new ClientTable(limits, AccessUnder(limits, chain, verify)) { Inspector = Inspector };
+        _clients = new ClientTable(limits, AccessUnder(limits, chain, verify)) { Inspector = Inspector, Chain = chain };
     }
 
     /// <summary>Each epoch's version of the state machine's rules.</summary>

@@ -20,6 +20,8 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
 
     public override bool WaitsForSlowPeers => false;
 
+    public BlockId Head => wanted.Head;
+
     public Height Above => wanted.Above;
 
     /// <summary>

@@ -50,8 +50,10 @@ internal sealed class RangeDownload : Download
         if (untrusted is not SyncResponse.Range response || response.OldestFirst.Length > request.Count)
             return Outcome.Invalid;
 
-        // A certificate of an epoch that this replica does not know yet cannot be verified.
-        if (response.Certificate is not { } certificate || _setup.VerifierOf(certificate.Value.Statement.Epoch) is not { } verifier)
+        // A certificate of an unknown epoch cannot be verified, and retired keys could certify enough blocks to fill the store.
+        var history = _setup.History();
+        if (response.Certificate is not { Value.Statement.Epoch: var epoch } certificate
+            || !history.Knows(epoch) || history.HasRetiredKeys(epoch))
         {
             // The peer may have other ranges. This one is left to the descent if f+1 peers lack it: it is pruned, or not committed.
             range.Lacking.Add(peer);
@@ -60,9 +62,9 @@ internal sealed class RangeDownload : Download
             return Outcome.Accepted;
         }
 
-        if (verifier.VerifyRange(request.First, [.. response.OldestFirst.Select(block => block.Value)], certificate) is not { } blocks)
+        if (history.Candidates(request.First, [.. response.OldestFirst.Select(block => block.Value)], certificate) is not { } blocks)
             return Outcome.Invalid;
-        _keep([.. blocks.Select(block => block.Value)]);
+        _keep(blocks);
         range.First = Math.Max(range.First, request.First.Number + blocks.Length);
         range.IsBegun = true;
         if (range.First == range.End)

@@ -3,7 +3,7 @@ using HotStuff.StateStore;
 
 namespace HotStuff.Sync;
 
-/// <summary>One of the stages of a snapshot: manifest, chunks, and pages if the chunks are an index of pages.</summary>
+/// <summary>One of the stages of a snapshot: evidence, manifest, chunks, and pages if the chunks are an index of pages.</summary>
 internal abstract class SnapshotDownload(SnapshotAttempt attempt) : Download
 {
     public SnapshotAttempt Attempt { get; } = attempt;
@@ -93,11 +93,12 @@ internal sealed class ChunkDownload(SnapshotAttempt attempt, IPartialSnapshot pa
 }
 
 /// <summary>Fetches the pages that a stored index lists by digest, except those that this replica can copy from its own disk.</summary>
-internal sealed class PageDownload(SnapshotAttempt attempt, Verified<Block> root, PageFetch pages) : SnapshotDownload(attempt)
+internal sealed class PageDownload(SnapshotAttempt attempt, ReplicaEvent.CheckpointFetched root, PageFetch pages)
+    : SnapshotDownload(attempt)
 {
     private readonly HashSet<PageGroup> _asked = [];
 
-    public Verified<Block> Root => root;
+    public ReplicaEvent.CheckpointFetched Root => root;
 
     public long CopiedBytes => pages.CopiedBytes;
 

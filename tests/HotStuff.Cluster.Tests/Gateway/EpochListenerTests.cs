@@ -100,15 +100,16 @@ public sealed class EpochListenerTests
         var proof = HandoverCodec.Encode((await cluster.NextAsync(chain, [0, 1, 2, 4])).Since(Epoch.Genesis).Single());
         await using var links = new LinkPool(new ClientOptions { Genesis = cluster.Genesis }, guide: null, new ClientId(1), handler: null!);
 
+        var follower = new EpochTracker(chain, links, TimeProvider.System);
+        follower.NoteConnected();
         Gen.Select(Gen.Int[0, proof.Length - 1], Gen.Byte[1, 255], Gen.Int[0, 20]).Sample((place, change, cut) =>
         {
             var forged = proof[..^cut];
             forged[place % forged.Length] ^= change;
-            var follower = new EpochTracker(chain, links, TimeProvider.System);
-            Assert.False(follower.Take(Epoch.Genesis, Sent(forged)));
+            Assert.False(follower.Take(links.Kept[0], Epoch.Genesis, Sent(forged)));
             Assert.Equal(Epoch.Genesis, links.Latest.Epoch);
         });
-        Assert.True(new EpochTracker(chain, links, TimeProvider.System).Take(Epoch.Genesis, Sent(proof)));
+        Assert.True(follower.Take(links.Kept[0], Epoch.Genesis, Sent(proof)));
         Assert.Equal(new Epoch(1), links.Latest.Epoch);
 
         static Handovers Sent(byte[] encoded) => new() { Encoded = { ByteString.CopyFrom(encoded) } };

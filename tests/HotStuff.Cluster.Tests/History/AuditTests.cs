@@ -55,7 +55,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
         var problem = Assert.Throws<StoreException>(() => plan.Run(new Idle()));
 
         var first = new HistoryProofs(chain.Genesis, Epochs()).VerifyCheckpoint(_records.First(record => record.Kind == RecordKind.Checkpoint).Content)!;
-        Assert.StartsWith($"the state at height {first.Height.Number} differs from the certified checkpoint", problem.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"the state at height {first.Statement.Height.Number} differs from the certified checkpoint", problem.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(_files.Path));
     }
 

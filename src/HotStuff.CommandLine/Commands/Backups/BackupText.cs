@@ -18,7 +18,8 @@ internal sealed class BackupText(string activity)
     public static string Describe(Backup backup) =>
         $"chain {Printable.Of(backup.Epochs.Latest.Chain)}, epoch {backup.Epochs.Latest.Epoch.Number}, up to {LastBlockOf(backup)}, "
         + (backup.Checkpoint is { } checkpoint ? $"checkpoint at height {checkpoint.Height.Number}, " : "")
-        + Size(backup.Length);
+        + Size(backup.Length)
+        + (backup.HasUnconfirmedState ? ". Warning: only retired keys certify its state, so use it only if you trust its source" : "");
 
     /// <summary>Writes a line to standard error now and then.</summary>
     public void ShowProgress(long bytes, long? total)

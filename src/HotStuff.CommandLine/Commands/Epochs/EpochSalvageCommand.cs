@@ -64,13 +64,14 @@ internal sealed class EpochSalvageCommand : HostCommand
             : replicas.Select(replica => replica.HighestCertified);
         var from = SalvageChoice.Highest(status, offered) ?? throw new ProblemException("no replica has a certified block of this epoch");
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
-        var next = NextEpoch.Draft(current, salvage: new Salvage(view, from));
+        var isExact = arguments.IsGiven(_backup);
+        var next = NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact));
         next.Save(file);
 
         foreach (var replica in replicas)
             Console.Out.WriteLine(Describe(replica, view));
         var holders = replicas.Where(replica => replica.HighestCertified?.Block == from.Block).Select(replica => replica.Replica).ToList();
-        if (!arguments.IsGiven(_backup) && holders.Count <= current.Committee.MaxFaulty)
+        if (!isExact && holders.Count <= current.Committee.MaxFaulty)
         {
             Console.Out.WriteLine(
                 $"warning: the block is reported only by {string.Join(", ", holders)}; if it is withheld, the epoch cannot begin: "
@@ -78,11 +79,11 @@ internal sealed class EpochSalvageCommand : HostCommand
         }
 
         Console.Out.WriteLine(
-            $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number} or above, "
-            + $"digest {next.Digest}");
+            $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number}"
+            + $"{(isExact ? "" : " or above")}, digest {next.Digest}");
         Console.Out.WriteLine(
-            "Later blocks that too few replicas still have are lost, even if clients received results for them. "
-            + "Have the epoch approved and submit it.");
+            (isExact ? "All later blocks" : "Later blocks that too few replicas still have")
+            + " are lost, even if clients received results for them. Have the epoch approved and submit it.");
         return ExitCode.Ok;
     }
 

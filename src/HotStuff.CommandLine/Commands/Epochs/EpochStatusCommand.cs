@@ -15,25 +15,31 @@ internal sealed class EpochStatusCommand : HostCommand
     private readonly Option<string?> _out = NewOption.OptionalText(
         "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
 
+    private readonly Option<string?> _genesisOut = NewOption.OptionalText(
+        "--genesis-out", "Writes a genesis file with all epochs so far, whose readers cannot be misled with retired keys", "FILE");
+
     public EpochStatusCommand()
         : base("status", "Shows the current epoch, its replicas, a pending change, and whether removed replicas may be switched off.")
     {
         _current.AddTo(this);
         Add(_json);
-        Add(_out);
+        Add(_out, _genesisOut);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch status --genesis genesis.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        CommonOptions.RequireWritable(arguments, _json, _out);
+        CommonOptions.RequireWritable(arguments, _json, _out, _genesisOut);
         var status = await _current.AskAsync(arguments, cancellationToken);
-        var first = _current.Read(arguments).Genesis.Limits;
+        var genesis = _current.Read(arguments).Genesis;
+        var first = genesis.Limits;
         var pending = PendingEpoch.Of(status);
         var report = ReportOf(status, pending);
         if (arguments.GetValue(_out) is { } epochFile)
             status.Configuration.Save(epochFile);
+        if (arguments.GetValue(_genesisOut) is { } genesisFile)
+            genesis.Trusting(status.Epochs!.Since(Epoch.Genesis)).Save(genesisFile);
         if (arguments.GetValue(_json) is { } file)
             await JsonReport.WriteAsync(file, report, cancellationToken);
 

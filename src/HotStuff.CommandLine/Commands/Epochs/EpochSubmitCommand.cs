@@ -53,8 +53,8 @@ internal sealed class EpochSubmitCommand : HostCommand
         if (proposed.Stage is not (EpochStage.Submitted or EpochStage.AlreadyBegun))
             throw new ProblemException(proposed.Reason!);
 
-        if (proposed.Status.Configuration.Epoch <= epoch.Epoch
-            && await submission.WaitAsync(bound, cancellationToken) is { Stage: not EpochStage.Begun } failed)
+        var waited = proposed.Status.Configuration.Epoch <= epoch.Epoch ? await submission.WaitAsync(bound, cancellationToken) : null;
+        if (waited is { Stage: not EpochStage.Begun } failed)
         {
             throw new ProblemException(failed.Stage == EpochStage.Superseded
                 ? failed.Reason!
@@ -64,6 +64,8 @@ internal sealed class EpochSubmitCommand : HostCommand
         Console.Out.WriteLine(proposed.Stage == EpochStage.AlreadyBegun
             ? $"epoch {epoch.Epoch.Number} has begun already"
             : $"epoch {epoch.Epoch.Number} has begun with {EpochReview.NodesOf(epoch.Terms)}");
+        if (epoch.Salvage is not null && (waited ?? proposed).Status.Epochs?.UpTo(epoch.Epoch).End is { Statement: var end })
+            Console.Out.WriteLine($"the old history has ended: its blocks below height {end.Height.Number} are kept, and no others");
         return ExitCode.Ok;
     }
 }

@@ -1,0 +1,164 @@
+using System.Buffers;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Crypto.Tests;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster.Tests;
+
+public sealed class OneHistoryTests : IDisposable
+{
+    private static readonly ForkedChain Chain = new();
+
+    private readonly TemporaryDirectory _files = new();
+    private readonly MemoryStore _store = new(Chain.Genesis.ChainId);
+
+    public void Dispose()
+    {
+        _files.Dispose();
+        _store.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false, 12)]
+    [InlineData(true, 4)]
+    public void A_start_installs_a_fetched_snapshot_only_if_the_history_has_it(bool isRestored, long committed)
+    {
+        var (manifest, certificate, contents) = Chain.CheckpointAfter(Chain.Lost);
+        _store.Commit(Chain.Kept[..4]);
+        _store.Snapshots.Write(manifest, new ReadOnlySequence<byte>(contents));
+        _store.Snapshots.Certify(certificate);
+
+        StoredHistory.Reconcile(_store, isRestored ? Chain.Restored : Chain.First);
+
+        Assert.Equal(committed, _store.CommittedHeight.Number);
+        Assert.Equal(isRestored, _store.Snapshots.All.Count == 0);
+    }
+
+    [Fact]
+    public void A_store_that_has_committed_an_abandoned_block_does_not_start()
+    {
+        _store.Commit(Chain.Lost);
+
+        Assert.Throws<AbandonedStateException>(() => StoredHistory.Reconcile(_store, Chain.Restored));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_replica_stops_at_a_second_history_unless_its_genesis_file_decides(bool isTrusted)
+    {
+        var known = new KnownEpochs(Chain.Trusting(isTrusted ? Chain.Restored : Chain.First), []);
+        var factory = new EpochFactory(NodeSettings.From(NodeConfiguration.Reference), _store, known, _ => Chain.Signers[0], null, 1, HostRuntime.Default);
+        List<string> warnings = [];
+        var epochs = new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, _ => { })
+        {
+            Warn = warnings.Add,
+        };
+        epochs.OnEnd(new EpochEnd(new ReplicaId(1), Chain.Restored.HandoverOf(Epoch.Genesis)!), PeersSnapshot.Empty);
+
+        var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), PeersSnapshot.Empty));
+
+        Assert.Equal(isTrusted, stop is null);
+        Assert.StartsWith("there are two conflicting histories", stop?.Message ?? Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_backup_of_the_lost_history_neither_seeds_a_replica_nor_verifies_with_a_recent_genesis_file()
+    {
+        using var lost = Chain.BackupOf(Chain.Lost, Chain.First);
+        using var kept = Chain.BackupOf(Chain.Kept[..4], Chain.First);
+        var status = new ChainStatus(Chain.Restored.Latest, []) { Epochs = Chain.Restored };
+
+        var whyNot = RestoreChecks.WhyNotRunning(new Backup(lost, "lost", Chain.Genesis), status);
+
+        Assert.Contains("height 12 of epoch 0 is not in this chain's history", whyNot, StringComparison.Ordinal);
+        Assert.Throws<StoreException>(() => new Backup(lost, "lost", Chain.Trusting(Chain.Restored)));
+        Assert.Null(new Backup(kept, "kept", Chain.Genesis).WhyNotIn(Chain.Restored));
+    }
+
+    [Fact]
+    public void A_backup_whose_state_only_retired_keys_certify_says_so()
+    {
+        var (blocks, epochs) = Renewed();
+        using var retired = Chain.BackupOf(blocks, epochs);
+        using var current = Chain.BackupOf(Chain.Kept, Chain.Restored);
+
+        Assert.True(new Backup(retired, "retired", Chain.Genesis).HasUnconfirmedState);
+        Assert.False(new Backup(current, "current", Chain.Genesis).HasUnconfirmedState);
+    }
+
+    [Fact]
+    public void An_auditor_who_knows_of_the_restore_rejects_the_archive_of_the_lost_history()
+    {
+        var (lost, kept) = (Archive("lost", Chain.Lost, Chain.First), Archive("kept", Chain.Kept, Chain.Restored));
+
+        Assert.Contains("are committed", Audit(Chain.First, lost), StringComparison.Ordinal);
+        Assert.Contains("blocks 1 to 6 are committed", Audit(Chain.Restored, lost, kept), StringComparison.Ordinal);
+        Assert.StartsWith("block 5 ", Assert.Throws<StoreException>(() => Audit(Chain.Restored, lost)).Message, StringComparison.Ordinal);
+        Assert.StartsWith("block 5 ", Assert.Throws<StoreException>(() => Audit(Chain.First, kept, lost)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_archive_that_only_retired_keys_certify_fails_the_audit()
+    {
+        var problem = Assert.Throws<StoreException>(() => Audit(Renewed().Epochs, Archive("short", Chain.Lost[..8], Chain.First)));
+
+        Assert.Contains("are retired", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_audit_of_two_archives_reports_two_histories()
+    {
+        var (blocks, epochs) = Renewed();
+
+        var problem = Assert.Throws<StoreException>(() => Audit(Chain.First, Archive("one", blocks, epochs), Archive("other", Chain.Kept, Chain.Restored)));
+
+        Assert.StartsWith("there are two conflicting histories", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_a_restore_only_sessions_of_the_new_history_run_commands(bool isFromSnapshot)
+    {
+        using var backedUp = ClientSigner.Create(Chain.Genesis.ChainId, Height.Genesis);
+        using var lost = ClientSigner.Create(Chain.Genesis.ChainId, new Height(3));
+        using var renewed = ClientSigner.CreateIn(Chain.Restored.Latest, new Height(3));
+        var blocks = Chain.End([Chain.Lost[0], Chain.Child(Chain.Lost[0], Batch(backedUp, 1))], new NextEpoch(Chain.Restored.Latest, [])).Blocks;
+        var state = Chain.StateAfter(isFromSnapshot ? [] : blocks);
+        if (isFromSnapshot)
+            state.Restore(Chain.CheckpointAfter(blocks).Contents, Chain.Genesis.ChainId);
+
+        var results = state.Execute(Chain.Child(blocks[^1], Batch(backedUp, 2), Batch(lost, 1), Batch(renewed, 1)));
+
+        Assert.Equal(
+            [CommandStatus.SessionExpired, CommandStatus.SessionExpired, CommandStatus.Executed],
+            results.Select(batch => batch.Find(batch.FirstSequence).Status));
+
+        static CommandSegment Batch(ClientSigner client, long sequence) =>
+            CommandSegment.Create(Chain.Genesis.ChainId, client, sequence, new Height(1_000_000), [KeyValueCommand.Increment("balance"u8, 100)]);
+    }
+
+    private static (List<Block> Blocks, EpochChain Epochs) Renewed() => Chain.End(Chain.Lost, Chain.First.Renewing(4));
+
+    private string Archive(string name, List<Block> blocks, EpochChain epochs)
+    {
+        using var store = new MemoryStore(Chain.Genesis.ChainId);
+        store.Commit(blocks);
+        StoredHistory.Reconcile(store, epochs);
+        var directory = Path.Combine(_files.Path, name);
+        using var archiver = new Archiver(directory, Chain.Genesis, store, new KnownEpochs(Chain.Genesis, store.Handovers), _ => { });
+        archiver.Step();
+        return directory;
+    }
+
+    private string Audit(EpochChain trusted, params string[] archives)
+    {
+        var file = Path.Combine(_files.Path, "genesis.json");
+        Chain.Trusting(trusted).Save(file);
+        return new AuditPlan(file, archives).Verify();
+    }
+}
