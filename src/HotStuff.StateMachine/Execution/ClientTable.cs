@@ -156,7 +156,8 @@ public sealed class ClientTable
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
 
     /// <summary>Whether the batch's session is unknown, and too old to be opened.</summary>
-    internal bool HasExpired(CommandSegment segment) => !_sessions.ContainsKey(segment.Client) && MayHaveBeenEvicted(segment);
+    internal bool HasExpired(CommandSegment segment) =>
+        !_sessions.ContainsKey(segment.Client) && (MayHaveBeenEvicted(segment) || IsOfLostHistory(segment));
 
     /// <summary>Opens a session that has a grant, without checking any signature. Only for a chain in memory.</summary>
     internal void Admit(ClientId client, ClientGrant grant) => Open(client, new SequenceWindow()).Grant = grant;
@@ -209,7 +210,7 @@ public sealed class ClientTable
             return session;
         }
 
-        if (_limits.Format.ExpiresSessions && (MayHaveBeenEvicted(segment) || segment.Client.Birth > height || IsOfLostHistory(segment)))
+        if (_limits.Format.ExpiresSessions && (HasExpired(segment) || segment.Client.Birth > height))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
