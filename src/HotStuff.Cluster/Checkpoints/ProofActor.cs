@@ -143,7 +143,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         {
             return read();
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception)
         {
             _trees.RemoveAll(tree => tree.Manifest.Digest == manifest.Digest);
             if (_building?.Manifest.Digest == manifest.Digest)

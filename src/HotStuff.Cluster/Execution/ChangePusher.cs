@@ -91,7 +91,7 @@ internal sealed class ChangePusher(
                 return Read(feed, subscriber, grant);
             return _shared.GetValueOrDefault(subscriber.Next) ?? Share(Read(feed, subscriber, filteredFor: null));
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception)
         {
             // The client's query will fail in the same way, which is logged.
             return null;

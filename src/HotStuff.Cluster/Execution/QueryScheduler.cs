@@ -21,11 +21,14 @@ internal sealed class QueryScheduler(
     // Beyond this bound, or that of WaitingQueries, the client is told that this replica is behind, and retries.
     private const long MaxBlocksAhead = 10_000;
 
+    // A query that has filled the memory with its answer must not keep that memory from commands.
+    private const int MaxReusedBytes = 16 * 1024 * 1024;
+
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
 
-    private readonly ArrayBufferWriter<byte> _answer = new();
     private readonly List<Waiting> _waiting = [];
     private readonly FairQueue<object, Action> _ready = new();
+    private ArrayBufferWriter<byte> _answer = new();
     private bool _isScheduled;
     private long? _warned;
 
@@ -67,6 +70,8 @@ internal sealed class QueryScheduler(
         var (client, next) = _ready.Next();
         var started = Time.GetTimestamp();
         next();
+        if (_answer.Capacity > MaxReusedBytes)
+            _answer = new();
         _ready.Charge(client, Time.GetElapsedTime(started));
         ScheduleNext();
     }
@@ -105,6 +110,7 @@ internal sealed class QueryScheduler(
         _answer.ResetWrittenCount();
         var began = Time.GetTimestamp();
         string? denial = null;
+        byte[] result;
         try
         {
             if (ask.LatestDigest is null)
@@ -117,10 +123,12 @@ internal sealed class QueryScheduler(
                 Reply(ask, asker, default, QueryOutcome.Behind);
                 return;
             }
+
+            result = denial is null ? _answer.WrittenSpan.ToArray() : Encoding.UTF8.GetBytes(denial);
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception)
         {
-            // Queries do not change the state. If the exception stopped the node, one client could stop all replicas.
+            // Queries do not change the state. If even a lack of memory stopped the node, one client could stop all replicas.
             Warn(exception);
             Count(ask, began, RequestOutcome.Failed);
             Reply(ask, asker, default, QueryOutcome.Failed);
@@ -129,10 +137,7 @@ internal sealed class QueryScheduler(
 
         state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
         Count(ask, began, denial is null ? null : RequestOutcome.Denied);
-        if (denial is null)
-            Reply(ask, asker, _answer.WrittenMemory.ToArray(), QueryOutcome.Answered);
-        else
-            Reply(ask, asker, Encoding.UTF8.GetBytes(denial), QueryOutcome.Denied);
+        Reply(ask, asker, result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied);
     }
 
     /// <summary>Without an outcome, the answer tells it.</summary>

@@ -39,7 +39,7 @@ internal sealed record Inspect(Func<ReplicatedState, object> View)
         {
             return View(state);
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception)
         {
             return new Status.Failure(exception);
         }

@@ -104,6 +104,9 @@ public abstract partial class TypedStateMachine
     /// <summary>
     /// Whether the exception depends on the machine. It may not occur on other replicas, so this replica stops before its state diverges.
     /// </summary>
+    /// <remarks>
+    /// Queries are exempt, because any reader can order one. They write no rows, so at worst the response that is kept for retries differs.
+    /// </remarks>
     internal static bool IsOfMachine(Exception? exception) => exception is not null
         && (exception is OutOfMemoryException or InsufficientExecutionStackException or TypeLoadException or MissingMemberException
             or (IOException and not EndOfStreamException) or BadImageFormatException or ThreadInterruptedException
@@ -327,7 +330,7 @@ public abstract partial class TypedStateMachine
         {
             return Envelope.Answer(AnswerKind.NotUnderstood, mistake.Message);
         }
-        catch (Exception exception) when (!IsOfMachine(exception))
+        catch (Exception exception) when (handler.IsQuery || !IsOfMachine(exception))
         {
             _store.Entries.ThrowIfFailed();
             // The exception's message may differ between binaries, so it is not included in the response.
@@ -352,7 +355,7 @@ public abstract partial class TypedStateMachine
                 ? (handler, request)
                 : null;
         }
-        catch (Exception exception) when (!IsOfMachine(exception))
+        catch (Exception exception) when (isQuery || !IsOfMachine(exception))
         {
             // A record's constructor may throw anything.
             return null;

@@ -139,6 +139,6 @@ public sealed class ProofActorTests : ActorTests
 
     private sealed class Throwing : IProvableState
     {
-        public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole) => throw new NotSupportedException();
+        public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole) => new List<SnapshotEntry>(int.MaxValue);
     }
 }

@@ -96,6 +96,18 @@ public sealed class ChangePusherTests : ActorTests
         Assert.Equal(["all"u8.ToArray(), "some"u8.ToArray(), null], Pages(3).Select(page => page?.Bytes.ToArray()));
     }
 
+    [Fact]
+    public void A_filter_that_runs_out_of_memory_declines_only_its_subscriber()
+    {
+        Start(new ScopedFeed(), new ClientAuthorities([Convert.ToHexString(Key)]));
+        Execute(UseGrant(client: 1, scope: "huge"), client: 1);
+        Execute(UseGrant(client: 2, scope: "own"), client: 2);
+        Subscribe(client: 1);
+        Subscribe(client: 2);
+
+        Assert.Equal([null, "some"u8.ToArray()], Pages(2).Select(page => page?.Bytes.ToArray()));
+    }
+
     private byte[] UseGrant(ulong client, string scope)
     {
         var grant = ClientGrant.Create(default, Key, Key, "reader", ClientRights.Read, scope, _time.GetUtcNow().AddDays(1), _ => AnySignature);
@@ -148,6 +160,8 @@ public sealed class ChangePusherTests : ActorTests
 
         public Height? WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page)
         {
+            if (grant is { Scope: "huge" })
+                page.Write(new byte[int.MaxValue]);
             page.Write(grant is null ? "all"u8 : "some"u8);
             return LastChanged;
         }

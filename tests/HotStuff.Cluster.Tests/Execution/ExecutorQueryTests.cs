@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using Akka.Actor;
+using Google.Protobuf;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -11,24 +12,44 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>Queries that the executor cannot answer, or not yet.</summary>
 public sealed class ExecutorQueryTests : ActorTests
 {
+    private const int HugeBytes = 32 * 1024 * 1024;
+
     private static readonly byte[] Bad = [255];
+    private static readonly byte[] Huge = [254];
 
     private readonly ManualTime _time = new();
     private readonly NodeCounters _counters = new();
     private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
 
-    [Fact]
-    public void A_query_that_throws_fails_only_that_query()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_query_that_throws_fails_only_that_query(bool exhaustsMemory, bool isLinearizable)
     {
-        var actor = Start();
+        var machine = new Fragile();
+        var actor = Start(machine);
         Watch(actor);
-        actor.Tell(new ExecutorActor.Ask(this, 1, Bad), TestActor);
+        var digest = isLinearizable ? ByteString.Empty : null;
+        actor.Tell(new ExecutorActor.Ask(this, 1, exhaustsMemory ? Huge : Bad) { LatestDigest = digest }, TestActor);
         var failed = ExpectMsg<ExecutorActor.Answered>();
         Assert.Equal((1, QueryOutcome.Failed, 0), (failed.Id, failed.Outcome, failed.Result.Length));
         Assert.Equal(1, _counters.QueriesFailed);
 
         actor.Tell(new ExecutorActor.Ask(this, 2, KeyValueCommand.Get("n"u8)), TestActor);
         Assert.Equal(QueryOutcome.Answered, ExpectMsg<ExecutorActor.Answered>().Outcome);
+        Assert.InRange(machine.BufferBytes, 1, HugeBytes - 1);
+        actor.Tell(new Effect.Commit([_blocks[0]]));
+        ExpectMsg<ExecutorActor.Executed>();
+    }
+
+    [Fact]
+    public void A_view_that_runs_out_of_memory_fails_only_that_view()
+    {
+        var actor = Start();
+        actor.Tell(new Inspect(_ => new byte[int.MaxValue]), TestActor);
+        Assert.IsType<OutOfMemoryException>(ExpectMsg<Status.Failure>().Cause);
+
         actor.Tell(new Effect.Commit([_blocks[0]]));
         ExpectMsg<ExecutorActor.Executed>();
     }
@@ -182,8 +203,8 @@ public sealed class ExecutorQueryTests : ActorTests
             6, height => [TestValidators.Segment((ulong)height, 1, height == 1 ? [KeyValueCommand.Put("a"u8, new byte[60_000])] : reads)]);
     }
 
-    private IActorRef Start() =>
-        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(new ReplicatedState(new Fragile(), Samples.Limits))));
+    private IActorRef Start(Fragile? machine = null) =>
+        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(new ReplicatedState(machine ?? new Fragile(), Samples.Limits))));
 
     private ExecutorSetup Setup(ReplicatedState state)
     {
@@ -208,6 +229,8 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         private readonly KeyValueStore _store = new();
 
+        public int BufferBytes { get; private set; }
+
         public Action OnDigest { get; init; } = () => { };
 
         public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result) => _store.Apply(command, result);
@@ -216,6 +239,13 @@ public sealed class ExecutorQueryTests : ActorTests
         {
             if (query.SequenceEqual(Bad))
                 throw new InvalidOperationException("no such query");
+            if (query.SequenceEqual(Huge))
+            {
+                result.GetSpan(HugeBytes);
+                result.Write(new byte[int.MaxValue]);
+            }
+
+            BufferBytes = result.GetSpan().Length;
             _store.Query(query, result);
         }
 
