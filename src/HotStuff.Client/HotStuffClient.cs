@@ -161,7 +161,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     }
 
     /// <summary>
-    /// Proposes the next epoch to all reachable validators, without a session. Even while approvals are missing, this lets its new replicas
+    /// Proposes the next epoch to all reachable validators, without a session. With only f+1 approvals, this lets its new replicas
     /// follow the chain.
     /// </summary>
     /// <remarks>The genesis file and the optional <see cref="ClientOptions.EpochFile"/> locate the validators.</remarks>
@@ -173,10 +173,22 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(next);
+        var change = UnsafeByteOperations.UnsafeWrap(next.ToChange(options.Genesis.Limits).Encoded);
+        return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, timeout, cancellation);
+    }
+
+    /// <summary>Sends a withdrawal to all reachable validators. An answer without a problem means that the draft is withdrawn.</summary>
+    internal static Task<IReadOnlyList<ProposalAnswer>> WithdrawAsync(
+        ClientOptions options, Withdrawal withdrawal, TimeSpan timeout, CancellationToken cancellation = default) =>
+        SendToValidatorsAsync(options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, timeout, cancellation);
+
+    private static Task<IReadOnlyList<ProposalAnswer>> SendToValidatorsAsync(
+        ClientOptions options, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
+    {
         return AskAllAsync<IReadOnlyList<ProposalAnswer>>(options, timeout, async (connection, left) =>
         {
             var replicas = connection.Links.Latest;
-            var answers = await connection.Queries.ProposeAsync(replicas, next.ToChange(options.Genesis.Limits), left, cancellation);
+            var answers = await connection.Queries.ProposeAsync(replicas, request, left, cancellation);
             return [.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))];
         }, cancellation);
 

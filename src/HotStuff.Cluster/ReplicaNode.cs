@@ -211,8 +211,9 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         {
             _actors.Start(stateMachine, misbehave, _status.Describe, _shutdown.Begin);
             var discovery = new PeerDiscovery(_settings, Genesis, _opened, _actors.Consensus);
-            await _clientPort.OpenAsync(_actors, discovery.Addresses, Propose, _shutdown.Begin, cancellation);
+            await _clientPort.OpenAsync(_actors, _epochOperations, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
+            background.Start(stopping => _epochOperations.ExpireDraftsAsync(_actors.Consensus, stopping));
             var time = _opened.Runtime.Time;
             background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);
             JoinOps();

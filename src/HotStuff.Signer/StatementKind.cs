@@ -68,6 +68,7 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         // A later notice replaces a false one, and peers require a handshake at the new address.
         new("address", "hotstuff/address/1", SigningKey.Identity, SigningPolicy.Free),
         // Enough approvals can replace all replicas, so only operators sign them, using the key file.
+        new("withdrawal of a draft", "hotstuff/withdrawal/1", SigningKey.Identity, SigningPolicy.Withheld),
         new("approval of an epoch", "hotstuff/approval/1", SigningKey.Identity, SigningPolicy.Withheld),
     ];
 

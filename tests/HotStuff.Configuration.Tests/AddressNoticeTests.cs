@@ -46,23 +46,6 @@ public sealed class AddressNoticeTests
         Assert.Equal(validator, book.Present(validator));
     }
 
-    [Fact]
-    public void A_replica_cannot_move_to_the_address_of_another_until_that_one_has_moved_away()
-    {
-        var book = new AddressBook();
-        var validators = Chain.Genesis.Validators;
-        // The client port differs, because peers compare only the host and the consensus port.
-        var taken = validators[2].Address with { Ports = validators[2].Address.Ports with { Client = 1234 } };
-        book.Take(Say(0, 7) with { Address = taken });
-
-        Assert.Equal(validators[0], book.PresentAmong(validators[0], validators));
-        Assert.Equal(validators[2], book.PresentAmong(validators[2], validators));
-
-        book.Take(Say(2, 7));
-        Assert.Equal(taken, book.PresentAmong(validators[0], validators).Address);
-        Assert.Equal(Moved, book.PresentAmong(validators[2], validators).Address);
-    }
-
     private static AddressNotice Say(int replica, long number) =>
         AddressNotice.Create(Chain.Keys[replica].CreateSigner(), Chain.Genesis.ChainId, Moved, DateTimeOffset.FromUnixTimeMilliseconds(number));
 }

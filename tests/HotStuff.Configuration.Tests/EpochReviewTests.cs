@@ -115,6 +115,7 @@ public sealed class EpochReviewTests
             ("forget all but the 1 most", Next with { Limits = Next.Limits with { MaxSessions = 1 } }),
             ("keep fewer results", Next with { Limits = Next.Limits with { MaxBlockBytes = 128 * 1024 } }),
             ("commands above 8 bytes", Next with { Limits = Next.Limits with { MaxCommandBytes = 8 } }),
+            ("too small for a salvage", Next with { Limits = Next.Limits with { MaxBlockBytes = 3000 } }),
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
             ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),

@@ -207,8 +207,8 @@ public sealed class NextEpochTests
         {
             "leaves too few views" => terms with { Salvage = new(new View(long.MaxValue / 2), Block.GenesisCertificate(terms.ChainId)) },
             "replica numbers" => terms with { Validators = terms.Validators.SetItem(3, last), NextReplica = EpochRules.MaxReplica + 1 },
-            // The change itself would fit again, but no salvage would.
-            _ => terms with { Limits = terms.Limits with { MaxCommandBytes = 1000, MaxBlockBytes = (int)EpochFile.EncodedBytes(terms) + 99 } },
+            // The change itself would fit again, but not with all limits raised.
+            _ => terms with { Limits = terms.Limits with { MaxCommandBytes = 1000, MaxBlockBytes = (int)EpochFile.EncodedBytes(terms) + 50 } },
         });
         var next = Approve(draft, 0, 1, 2);
 
@@ -229,7 +229,7 @@ public sealed class NextEpochTests
     [Fact]
     public void More_replicas_must_leave_room_for_a_later_change_even_if_the_limits_stay()
     {
-        var small = With(terms => terms with { Limits = terms.Limits with { MaxBlockBytes = 4096, MaxCommandBytes = 1000 } }).Configuration;
+        var small = With(terms => terms with { Limits = terms.Limits with { MaxBlockBytes = 3000, MaxCommandBytes = 1000 } }).Configuration;
 
         var refused = Assert.Throws<ConfigurationProblemException>(
             () => NextEpoch.Draft(small, [.. small.Validators, .. Others.Genesis.Validators[4..]]));

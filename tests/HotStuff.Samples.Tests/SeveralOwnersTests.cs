@@ -91,7 +91,7 @@ public sealed class SeveralOwnersTests : IDisposable
             "alpha", "epoch", "draft", "--genesis", "genesis.json",
             "--add-member", $"{joining}.member.json", "--remove-member", $"{leaving}.member.json");
         await RunAsync("alpha", "epoch", "approve", "epoch-1.json", "--key", "replica-0.key");
-        // One approval only announces the change.
+        // One approval invites nobody, so the last submit must invite the new replica and wait for it.
         await TryAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
 
         Send("genesis.json", "alpha", joining);

@@ -242,8 +242,12 @@ create_member epsilon
 send epsilon.member.json epsilon alpha
 succeeds alpha hotstuff epoch draft --genesis genesis.json --add-member epsilon.member.json
 succeeds alpha hotstuff epoch approve epoch-2.json --key replica-0.key --yes
-# One approval only announces the change.
+# One owner alone invites nobody, and two only announce the change.
 fails alpha hotstuff epoch submit epoch-2.json --genesis genesis.json
+says 'once it is submitted with 2 approvals'
+send epoch-2.json alpha beta
+succeeds beta hotstuff epoch approve epoch-2.json --key replica-1.key --yes
+fails beta hotstuff epoch submit epoch-2.json --genesis genesis.json
 says 'r4 may follow the chain now'
 send epoch-2.json alpha epsilon
 succeeds epsilon hotstuff member check epoch-2.json

@@ -139,10 +139,18 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
         }
 
         // A replica that makes the change pending responds with the missing approvals.
-        var invitation = next.ToInvitation(current);
+        var isApproved = next.Problem(current) is null;
+        var invitation = isApproved ? next.ToInvitation(current) : next;
         var expected = invitation.Problem(current) ?? "";
         var answers = await replicas.ProposeAsync(invitation, cancellation);
         var declined = answers.Where(one => one.IsReached && one.Problem?.StartsWith(expected, StringComparison.Ordinal) == false).ToList();
+        // With all approvals, it overcomes its expiry and other drafts. Its new validators are not connected, so it does not begin yet.
+        if (isApproved && declined.Count >= current.Committee.Quorum
+            && status.Followers.Any(follower => current.FindNode(follower.Replica.Replica) is null))
+        {
+            return await ProposeToAllAsync(status, cancellation);
+        }
+
         var outcome = declined.Count >= needed
             ? new EpochOutcome(EpochStage.Rejected, status, $"{reason}; {ReasonOf(declined, current.Committee)}")
             : new EpochOutcome(joins ? EpochStage.Invited : EpochStage.Rejected, status, reason);

@@ -128,7 +128,9 @@ internal sealed class LinkPool : IAsyncDisposable
             lock (_lock)
             {
                 var links = _kept.Where(link => link.IsOf(notice)).ToList();
-                if (links.Count > 0 && _addresses.Take(notice))
+                // A key that was replaced, or that only an epoch file names, must not displace the notice of the current key.
+                if (links.Count > 0 && links[0].IdentityKey is var key
+                    && (_latest.Configuration.Find(notice.Replica)?.IdentityKey ?? key) == key && _addresses.Take(notice, key))
                     links.ForEach(link => link.Move(notice));
             }
         }

@@ -124,9 +124,9 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         CancellationToken.None);
 
     public Task<IReadOnlyList<EpochProposed?>> ProposeAsync(
-        EpochLinks replicas, CommandSegment change, TimeSpan timeout, CancellationToken cancellation)
+        EpochLinks replicas, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
     {
-        var request = new ProposeEpoch { Id = NextId(), Change = UnsafeByteOperations.UnsafeWrap(change.Encoded) };
+        request.Id = NextId();
         return AskEachAsync<EpochProposed>(new(replicas), FrameType.ProposeEpoch, request.Id, request, timeout, cancellation);
     }
 

@@ -60,6 +60,8 @@ internal sealed class ReplicaLink(
     /// <summary>Sets the address for the next connection attempt.</summary>
     public void Move(AddressNotice notice) => _validator = _validator with { Address = notice.Address };
 
+    public string IdentityKey => _validator.IdentityKey;
+
     public string Address => _validator.Address.At(_validator.Address.Ports.Client);
 
     /// <summary>Whether the current connection has received a Welcome.</summary>

@@ -43,7 +43,8 @@ internal sealed class AddressAnnouncer(
         {
             var (notices, epochs) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
             EpochCertified?.Invoke(epochs);
-            foreach (var notice in notices)
+            // Newest first, so that a replayed notice cannot use up a replica's next move.
+            foreach (var notice in notices.OrderByDescending(notice => notice.Number))
                 addresses.Take(notice);
         }
         catch (Exception exception) when (exception is HotStuffException or OperationCanceledException)

@@ -5,14 +5,27 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Verifies, stores and relays the replicas' signed address notices, from any source. Thread-safe.</summary>
-internal sealed class NodeAddresses(
-    ChainId chain,
-    AddressBook book,
-    Func<ReplicaId, ReplicaAddress?> addressOf,
-    Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> verify,
-    Action<AddressNotice> moved)
+/// <summary>
+/// Verifies, stores and relays the validators' signed address notices, from any source. A notice ends with its key. Thread-safe.
+/// </summary>
+/// <param name="epochOf">The epoch that has a validator's current key; null for a replica that may not announce addresses.</param>
+/// <param name="time">Limits how often a validator moves.</param>
+internal sealed class NodeAddresses(Func<ReplicaId, EpochConfiguration?> epochOf, TimeProvider time)
 {
+    /// <summary>Each move costs the consensus thread an update of the links. A replica repeats its notice until it is connected.</summary>
+    public static readonly TimeSpan MovePause = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private readonly AddressBook _book = new();
+    private readonly Dictionary<ReplicaId, long> _movedAt = [];
+
+    /// <summary>Called with each notice that changes an address.</summary>
+    public Action<AddressNotice>? Moved { get; set; }
+
+    /// <summary>Returns the validator with its announced address, if any.</summary>
+    public Validator Present(Validator validator) =>
+        NoticeOf(validator.Replica) is { } notice ? validator with { Address = notice.Address } : validator;
+
     public AddressNotices Exchange(AddressNotices notices)
     {
         foreach (var encoded in notices.Encoded)
@@ -21,18 +34,31 @@ internal sealed class NodeAddresses(
                 Take(notice);
         }
 
-        var known = book.Notices.Select(notice => UnsafeByteOperations.UnsafeWrap(notice.Encode()));
-        return new AddressNotices { Id = notices.Id, Encoded = { known } };
+        var known = _book.Notices.Where(notice => notice == NoticeOf(notice.Replica));
+        return new AddressNotices { Id = notices.Id, Encoded = { known.Select(one => UnsafeByteOperations.UnsafeWrap(one.Encode())) } };
     }
 
-    /// <summary>Accepts a notice if its replica signed it and it is the newest.</summary>
+    /// <summary>Accepts a notice if it is the newest that the validator's current key has signed.</summary>
     public void Take(AddressNotice notice)
     {
-        var known = book.Notices.FirstOrDefault(known => known.Replica == notice.Replica);
-        if (known?.Number >= notice.Number || !verify(notice.Replica, notice.Statement(chain), notice.Signature))
+        if (epochOf(notice.Replica) is not { } epoch || epoch.Find(notice.Replica) is not { } signer
+            || _book.Find(signer)?.Number >= notice.Number || !notice.IsSigned(epoch.ChainId, epoch.Identities))
+        {
             return;
-        var before = addressOf(notice.Replica);
-        if (book.Take(notice) && before is not null && before != notice.Address)
-            moved(notice);
+        }
+
+        lock (_lock)
+        {
+            var isMove = _book.Present(signer).Address != notice.Address;
+            if (isMove && _movedAt.TryGetValue(notice.Replica, out var last) && time.GetElapsedTime(last) < MovePause)
+                return;
+            if (!_book.Take(notice, signer.IdentityKey) || !isMove)
+                return;
+            _movedAt[notice.Replica] = time.GetTimestamp();
+        }
+
+        Moved?.Invoke(notice);
     }
+
+    private AddressNotice? NoticeOf(ReplicaId replica) => epochOf(replica)?.Find(replica) is { } signer ? _book.Find(signer) : null;
 }

@@ -20,6 +20,9 @@ internal sealed class PeerDiscovery
     private readonly IActorRef _consensus;
     private readonly ILoggingAdapter _log;
 
+    // The node listens here until it stops, whatever later epochs list.
+    private readonly ReplicaAddress _address;
+
     public PeerDiscovery(NodeSettings settings, Genesis genesis, OpenedNode opened, IActorRef consensus)
     {
         _options = OptionsOf(settings, genesis, opened.Runtime);
@@ -27,10 +30,9 @@ internal sealed class PeerDiscovery
         _epochs = opened.Epochs;
         _consensus = consensus;
         _log = opened.System.Log;
-        Addresses = new NodeAddresses(genesis.ChainId, _epochs.Addresses, _epochs.AddressOf, _epochs.Verify, OnMoved);
+        _address = _epochs.Self.Address;
+        _epochs.Addresses.Moved = OnMoved;
     }
-
-    public NodeAddresses Addresses { get; }
 
     /// <summary>Asks the other replicas for their epochs before this node has started; null if that fails.</summary>
     public static async Task<EpochChain?> AskEpochsAsync(
@@ -48,10 +50,13 @@ internal sealed class PeerDiscovery
         }
     }
 
-    /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down.</summary>
+    /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down, and retries contested ones.</summary>
     public Task RunAsync(Func<CancellationToken, Task<PeersSnapshot>> askPeers, CancellationToken cancellation)
     {
-        var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, _epochs.Notice, Addresses) { EpochCertified = OnEpochCertified };
+        var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, () => _epochs.Notice(_address), _epochs.Addresses)
+        {
+            EpochCertified = OnEpochCertified,
+        };
         return announcer.RunAsync(cancellation);
 
         // Being connected is not enough: a peer that rejects this replica's keys still accepts connections.
@@ -59,7 +64,10 @@ internal sealed class PeerDiscovery
         {
             try
             {
-                return (await askPeers(cancellation)).Links.All(link => link.Proven && !link.IsDisconnected);
+                var peers = await askPeers(cancellation);
+                if (_epochs.Claims.NextTurn(peer => peers.Find(peer) is { Proven: true, IsDisconnected: false }))
+                    _consensus.Tell(new RefreshPeers());
+                return peers.Links.All(link => link.Proven && !link.IsDisconnected);
             }
             catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
             {
@@ -74,7 +82,7 @@ internal sealed class PeerDiscovery
     private void OnEpochCertified(EpochChain certified)
     {
         if (_epochs.AdmitKeysOf(certified))
-            _consensus.Tell(new Invite(null));
+            _consensus.Tell(new RefreshPeers());
     }
 
     /// <summary>Handles a new address of a peer or of this replica.</summary>
@@ -82,6 +90,6 @@ internal sealed class PeerDiscovery
     {
         _log.Info("{0} is at {1} now", notice.Replica, notice.Address.At(notice.Address.Ports.Consensus));
         if (notice.Replica != _self)
-            _consensus.Tell(new Invite(null));
+            _consensus.Tell(new RefreshPeers());
     }
 }

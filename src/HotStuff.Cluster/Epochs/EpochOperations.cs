@@ -14,11 +14,11 @@ internal sealed class EpochOperations(
         "its salvage has no valid certificate of this chain: create the file again with hotstuff epoch salvage";
 
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(10);
 
-    private readonly Lock _inviting = new();
-
-    // The latest invitation that more than f replicas have approved.
-    private EpochConfiguration? _backed;
+    private readonly TimeProvider _time = RuntimeSetup.Of(system).Time;
+    private readonly Lock _lock = new();
+    private PendingDraft _pending = new(epochs.Current);
 
     public string KeyFile =>
         signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
@@ -78,64 +78,86 @@ internal sealed class EpochOperations(
         var current = epochs.Current;
         if (epochs.IsObserver)
             return $"{self} is an observer: submit the epoch to a validator, or with hotstuff epoch submit";
-        if (WhyNotKnown(next) is { } unknown)
-            return unknown;
-
-        if (next.Problem(current) is not { } problem)
-        {
-            if (MissingKeys(next) is { } missing)
-                return missing;
-
-            // Without its new validators connected, the epoch might have no quorum.
-            var absent = next.Configuration.Validators
-                .Where(validator => current.Find(validator.Replica) is null && !IsConnected(validator))
-                .ToList();
-            if (absent.Count > 0)
-            {
-                TryInvite(next, current, consensus);
-                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} {EpochSubmission.NotConnected}: "
-                    + "start with this file, and wait until it is connected";
-            }
-
-            var change = next.ToChange(current.Limits);
-            if (next.Configuration.Salvage is not null
-                && epochs.Known.Chain.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
-            {
-                return InventedSalvage;
-            }
-
-            // Shows the change as pending until a quorum has committed it.
-            TryInvite(next, current, consensus);
-            consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
-            return null;
-        }
-
-        if (!next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
-            return problem;
-        if (!TryInvite(next, current, consensus))
-            return $"{problem}; another change is pending, and this one needs {current.Committee.MaxFaulty + 1} approvals to replace it";
-        return MissingKeys(next) is { } keys ? $"{problem}; {keys}" : problem;
+        if ((WhyNotKnown(next) ?? EpochRules.WhyNot(current, next.Configuration)) is { } wrong)
+            return wrong;
+        if (next.Problem(current) is not { } missing)
+            return MissingKeys(next) ?? Submit(next, current, consensus);
+        if (next.ApprovedBy(current).Count == 0)
+            return missing;
+        var declined = Update(current, consensus, pending => pending.Offer(next, _time.GetElapsedTime(0)));
+        return MissingKeys(next) is { } keys ? $"{declined ?? missing}; {keys}" : declined ?? missing;
     }
 
-    /// <summary>
-    /// Makes a draft the pending one. Faulty replicas alone cannot replace a draft that an honest one has approved with others, or they
-    /// could keep its new replicas from ever connecting.
-    /// </summary>
-    private bool TryInvite(NextEpoch next, EpochConfiguration current, IActorRef consensus)
+    /// <summary>Handles an encoded <see cref="Withdrawal"/>. Returns why the draft is not withdrawn; null if it is.</summary>
+    public string? Withdraw(ReadOnlyMemory<byte> encoded, IActorRef consensus)
     {
-        var isBacked = next.ApprovedBy(current).Count > current.Committee.MaxFaulty;
-        lock (_inviting)
+        var current = epochs.Current;
+        return Withdrawal.TryVerify(encoded, current) is { } withdrawal
+            ? Update(current, consensus, pending => pending.Withdraw(withdrawal))
+            : $"only validators of epoch {current.Epoch.Number} can withdraw, and only drafts of epoch {current.Epoch.Next.Number}";
+    }
+
+    /// <summary>Drops the pending draft when it expires, until the node stops.</summary>
+    public async Task ExpireDraftsAsync(IActorRef consensus, CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
         {
-            if (isBacked)
-                _backed = next.Configuration;
-            else if (_backed is { } backed && backed.Epoch == next.Configuration.Epoch && !next.Describes(backed))
-                return false;
-            consensus.Tell(new Invite(next.Configuration));
-            return true;
+            Update(epochs.Current, consensus, pending =>
+            {
+                pending.Expire(_time.GetElapsedTime(0));
+                return null;
+            });
+            await Task.Delay(ExpiryInterval, _time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
 
-    private bool IsConnected(Validator joining) => ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
+    private string? Submit(NextEpoch next, EpochConfiguration current, IActorRef consensus)
+    {
+        var change = next.ToChange(current.Limits);
+        if (next.Configuration.Salvage is not null
+            && epochs.Known.Chain.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
+        {
+            return InventedSalvage;
+        }
+
+        // Without its new validators connected, the epoch might have no quorum.
+        var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one, current)).ToList();
+        // A change that needs no invitation may begin although another one is pending.
+        var declined = Update(current, consensus, pending =>
+            pending.Offer(next, _time.GetElapsedTime(0)) is { } why && (absent.Count > 0 || pending.IsWithdrawn(next.Digest)) ? why : null);
+        if (declined is not null)
+            return declined;
+        if (absent.Count > 0)
+            return $"{EpochWarnings.Names(absent)} {EpochSubmission.NotConnected}: start with this file, and wait until it is connected";
+        consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
+        return null;
+    }
+
+    /// <summary>Runs one step of the epoch's <see cref="PendingDraft"/>, and updates the peers if another draft is pending then.</summary>
+    private string? Update(EpochConfiguration current, IActorRef consensus, Func<PendingDraft, string?> step)
+    {
+        lock (_lock)
+        {
+            if (current.Epoch < _pending.Current.Epoch)
+                return $"epoch {current.Epoch.Number} has ended";
+            if (current.Epoch > _pending.Current.Epoch)
+                _pending = new PendingDraft(current);
+            var problem = step(_pending);
+            if (epochs.Pending != _pending.Next)
+            {
+                epochs.Pending = _pending.Next;
+                consensus.Tell(new RefreshPeers());
+            }
+
+            return problem;
+        }
+    }
+
+    /// <summary>Another draft may have invited a different key with the same number and address.</summary>
+    private bool IsConnected(Validator joining, EpochConfiguration current) =>
+        (current.FindObserver(joining.Replica) ?? epochs.Known.Next?.Find(joining.Replica))?.IdentityKey == joining.IdentityKey
+        && ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
 
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
     private string? MissingKeys(NextEpoch next) =>

@@ -13,9 +13,8 @@ internal sealed record CurrentEpoch(EpochConfiguration Configuration, MessageVer
 /// <summary>An unverified protocol message from another epoch.</summary>
 internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message, TrafficOwner? Owner, int Bytes) : IOwnedTraffic;
 
-/// <summary>Admits the new validators of a proposed epoch as peers.</summary>
-/// <param name="Next">An epoch with at least one approval. Null only refreshes the addresses and keys of the links.</param>
-internal sealed record Invite(EpochConfiguration? Next);
+/// <summary>Updates the links after the pending draft, or a peer's address or keys, have changed.</summary>
+internal sealed record RefreshPeers;
 
 /// <summary>Creates an epoch's verifier, and a <see cref="Replica"/> recovered from the store.</summary>
 internal sealed class EpochFactory(

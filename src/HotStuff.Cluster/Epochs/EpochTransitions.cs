@@ -15,29 +15,35 @@ internal sealed class EpochTransitions(
     Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> verifyHandshake,
     ClientSignatures? clientSignatures)
 {
+    private IReadOnlyList<Validator> _linked = epochs.Known.LinkedIn(epochs.Current.Epoch);
+
     public void OnBegun(CurrentEpoch current)
     {
-        var renewed = epochs.Enter(current);
+        epochs.Enter(current);
         system.Log.Info(
             current.Configuration.Find(self) is null
                 ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,
             EpochReview.NodesOf(current.Configuration.Terms));
-        UpdateLinks(renewed, current.Signer);
+        UpdateLinks(current.Signer);
         clientSignatures?.Renew(current.Signer, current.Verifier);
     }
 
-    public void OnInvited(EpochConfiguration? next)
+    public void Refresh()
     {
-        if (next is not null)
-            epochs.Invite(next);
-        UpdateLinks([], epochs.LatestSigner());
+        epochs.InvitePending();
+        UpdateLinks(epochs.LatestSigner());
     }
 
-    private void UpdateLinks(IReadOnlyCollection<ReplicaId> renewed, IReplicaSigner signer)
+    private void UpdateLinks(IReplicaSigner signer)
     {
-        ConsensusSystem.LetIn(system, epochs.Peers);
-        peers.Tell(new PeersActor.Know(epochs.Peers, renewed, signer, verifyHandshake));
+        // A link ends with its key. The key of a number changes in a rotation, and when another draft takes the number.
+        var before = _linked.ToDictionary(peer => peer.Replica, peer => peer.IdentityKey);
+        _linked = epochs.Known.LinkedIn(epochs.Current.Epoch);
+        var renewed = _linked.Where(peer => before.TryGetValue(peer.Replica, out var key) && key != peer.IdentityKey);
+        var addresses = epochs.Peers;
+        ConsensusSystem.LetIn(system, addresses);
+        peers.Tell(new PeersActor.Know(addresses, [.. renewed.Select(peer => peer.Replica)], signer, verifyHandshake));
     }
 }

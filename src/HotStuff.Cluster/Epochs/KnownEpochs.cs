@@ -39,7 +39,7 @@ internal sealed class KnownEpochs
     /// <summary><see cref="Next"/> for status replies. It is encoded once, because any client may ask for it.</summary>
     public string? NextAsJson => Next is null ? null : _nextAsJson;
 
-    // An observer keeps its address until it is promoted. Otherwise one faulty validator could cut it off with a proposal.
+    // An observer keeps its address until it is promoted. Otherwise a draft that never begins could cut it off.
     private IEnumerable<Validator> Guests => Next is not { } next ? [] : next.Validators
         .Where(validator => _chain.Latest.Find(validator.Replica) is null)
         .Select(guest => (next.Epoch == _chain.Latest.Epoch.Next ? _chain.Latest.FindObserver(guest.Replica) : null) ?? guest);
@@ -83,9 +83,12 @@ internal sealed class KnownEpochs
         return true;
     }
 
-    public void Invite(EpochConfiguration next)
+    /// <summary>Replaces the invited validators; null invites none.</summary>
+    public void Invite(EpochConfiguration? next)
     {
-        _nextAsJson = Encoding.UTF8.GetString(EpochFile.Encode(new NextEpoch(next, []), indented: false));
+        if (next == _next)
+            return;
+        _nextAsJson = next is null ? null : Encoding.UTF8.GetString(EpochFile.Encode(new NextEpoch(next, []), indented: false));
         _next = next;
         NoteSpeakers();
     }

@@ -35,6 +35,7 @@ internal sealed class NodeEpochs
         HostRuntime runtime)
     {
         _time = runtime.Time;
+        Addresses = new NodeAddresses(LatestEpochOf, _time);
         _self = signer.Replica;
         _signer = signer is ReplicaSigner own
             ? new KeyFileSigner(own, settings.KeyFile, (line, isProblem) => KeyFilesChanged?.Invoke(line, isProblem))
@@ -79,15 +80,12 @@ internal sealed class NodeEpochs
 
     public KnownEpochs Known { get; }
 
-    /// <summary>Announced addresses, including this replica's.</summary>
-    public AddressBook Addresses { get; } = new();
+    public NodeAddresses Addresses { get; }
 
-    /// <summary>A replica's latest known address; null if it has no link.</summary>
-    public ReplicaAddress? AddressOf(ReplicaId replica) =>
-        replica == _self ? Self.Address
-        : Known.LinkedIn(_current.Epoch).FirstOrDefault(validator => validator.Replica == replica) is { } linked
-            ? Addresses.Present(linked).Address
-            : null;
+    public AddressClaims Claims { get; } = new();
+
+    /// <summary>The draft for <see cref="InvitePending"/>. Any thread may set it.</summary>
+    public EpochConfiguration? Pending { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public EpochFactory Factory { get; }
 
@@ -127,19 +125,19 @@ internal sealed class NodeEpochs
             for (var epoch = _current.Epoch.Number; epoch >= 0; epoch--)
             {
                 if (Known.Chain.Find(new Epoch(epoch))!.FindNode(_self) is { } described)
-                    return Addresses.Present(described);
+                    return Moved(described);
             }
 
-            return _next?.FindNode(_self) is { } joining ? Addresses.Present(joining) : throw new ConfigurationProblemException(
+            return _next?.FindNode(_self) is { } joining ? Moved(joining) : throw new ConfigurationProblemException(
                 $"{(_signer as IEpochSigner)?.Origin ?? _settings.KeyFile}: {_self} is not a validator of this chain; "
                 + "set hotstuff.next-epoch-file to the file of the epoch in which it joins");
+
+            // Notices do not count here, because anyone can replay an old one.
+            Validator Moved(Validator self) => self with { Address = self.Address with { Host = _settings.MovedTo ?? self.Address.Host } };
         }
     }
 
-    /// <summary>
-    /// The linked validators and the observers. An observer is linked to validators only. If two peers have one address, the lower number
-    /// gets it, so an invited validator cannot take another node's.
-    /// </summary>
+    /// <summary>The linked validators and the observers, each at its own address. An observer is linked to validators only.</summary>
     public IReadOnlyList<PeerAddress> Peers
     {
         get
@@ -147,14 +145,9 @@ internal sealed class NodeEpochs
             var latest = Known.Chain.Latest;
             var validators = Known.LinkedIn(_current.Epoch);
             var observers = validators.Any(validator => validator.Replica == _self) ? latest.Observers : [];
-            return
-            [
-                .. validators.Select(validator => Addresses.PresentAmong(validator, _current.Validators.Concat(latest.Terms.Nodes)))
-                    .UnionBy(observers, node => node.Replica)
-                    .Where(node => node.Replica != _self)
-                    .OrderBy(node => node.Replica)
-                    .Select(PeerAddressOf),
-            ];
+            var claims = validators.UnionBy(observers, node => node.Replica).Where(node => node.Replica != _self).Select(node =>
+                new AddressClaim(PeerAddressOf(node), PeerAddressOf(Addresses.Present(node)), latest.FindNode(node.Replica) is not null));
+            return Claims.Assign(PeerAddressOf(Self), [.. claims]);
         }
     }
 
@@ -175,8 +168,6 @@ internal sealed class NodeEpochs
         var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion, runtime);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
             throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer must stay at the address that the epoch lists");
-        if (settings.MovedTo is { } host)
-            epochs.Addresses.Take(epochs.Notice(epochs.Self.Address with { Host = host }));
 
         return epochs;
     }
@@ -195,10 +186,7 @@ internal sealed class NodeEpochs
     }
 
     /// <summary>Signs a notice of this replica's address.</summary>
-    public AddressNotice Notice() => Notice(Self.Address);
-
-    private AddressNotice Notice(ReplicaAddress address) =>
-        AddressNotice.Create(_signer, _current.ChainId, address, _time.GetUtcNow());
+    public AddressNotice Notice(ReplicaAddress address) => AddressNotice.Create(_signer, _current.ChainId, address, _time.GetUtcNow());
 
     /// <summary>
     /// Verifies a validator's identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to
@@ -258,20 +246,17 @@ internal sealed class NodeEpochs
 
     public (CurrentEpoch Current, Replica Replica) Begin() => Factory.Create(_current.Epoch, _store.WasStoppedCleanly, isStart: true);
 
-    /// <summary>Enters an epoch and returns the replicas with new identity keys.</summary>
-    public IReadOnlyCollection<ReplicaId> Enter(CurrentEpoch current)
+    public void Enter(CurrentEpoch current)
     {
-        var before = _current;
         _current = current.Configuration;
         NoteIdentities();
         NoteReplaced();
-        return [.. RenewedSince(before)];
     }
 
-    /// <summary>Admits the next epoch's new validators as peers, so they can follow the chain.</summary>
-    public void Invite(EpochConfiguration next)
+    /// <summary>Admits the new validators of the pending draft as peers. A joining replica keeps to its operator's file.</summary>
+    public void InvitePending()
     {
-        Known.Invite(next);
+        Known.Invite(_current.Find(_self) is null ? _next : Pending ?? _next);
         NoteIdentities();
     }
 
@@ -294,6 +279,14 @@ internal sealed class NodeEpochs
                 KeyFilesChanged?.Invoke(problem.Message, isProblem: true);
             return false;
         }
+    }
+
+    /// <summary>The latest proven epoch if it has this validator, or else the one before. Drafts do not count.</summary>
+    private EpochConfiguration? LatestEpochOf(ReplicaId replica)
+    {
+        var chain = _certified is { } ahead && ahead.Latest.Epoch > Known.Chain.Latest.Epoch ? ahead : Known.Chain;
+        EpochConfiguration?[] epochs = [chain.Latest, chain.Find(new Epoch(chain.Latest.Epoch.Number - 1))];
+        return Array.Find(epochs, epoch => epoch?.Find(replica) is not null);
     }
 
     private IEnumerable<ReplicaId> RenewedSince(EpochConfiguration before) => before.Validators

@@ -17,7 +17,7 @@ internal sealed class ReplicaEpochs(
     CurrentEpoch first,
     IReadOnlyList<IActorRef> informed,
     Action<CurrentEpoch> begun,
-    Action<EpochConfiguration?> invited)
+    Action refreshPeers)
 {
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
     private readonly HashSet<ReplicaId> _disputing = [];
@@ -53,7 +53,7 @@ internal sealed class ReplicaEpochs(
         return (Enter(root, end.Opening, knowsItsPast: false), new Effect.Restart(root));
     }
 
-    public void Invite(Invite invite) => invited(invite.Next);
+    public void RefreshPeers() => refreshPeers();
 
     /// <summary>Answers a replica in another epoch, or learns a later epoch from it.</summary>
     public void OnOther(OtherEpoch other, PeersSnapshot peers)

@@ -8,8 +8,9 @@ namespace HotStuff.Cluster.Clients;
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
 internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, string?> propose)
 {
-    // Checking a proposal's keys is slow, so checks run one at a time. Proposals without a quorum have their own lock, so they cannot delay
-    // an approved one.
+    // Checking a proposal's keys is slow, so checks run one at a time. Proposals with up to f approvals, and those without a quorum, have
+    // their own locks, so they cannot delay one with more.
+    private readonly Lock _checkingFew = new();
     private readonly Lock _checkingSome = new();
     private readonly Lock _checkingApproved = new();
 
@@ -17,6 +18,9 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
 
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
     public Func<ProtocolLimits> Largest { get; init; } = () => current().Limits;
+
+    /// <inheritdoc cref="EpochOperations.Withdraw"/>
+    public Func<ReadOnlyMemory<byte>, string?> Withdraw { get; init; } = _ => "this replica keeps no drafts";
 
     /// <summary>The handovers from an epoch on, as many as fit in one reply.</summary>
     public Handovers Since(Epoch epoch)
@@ -48,7 +52,9 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
             return "it breaks a rule for epochs";
         if (approvals == 0)
             return $"no validator of epoch {Current.Epoch.Number} has approved it";
-        var checking = approvals < Current.Committee.Quorum ? _checkingSome : _checkingApproved;
+        var checking = approvals < Current.Committee.OneHonest ? _checkingFew
+            : approvals < Current.Committee.Quorum ? _checkingSome
+            : _checkingApproved;
         if (!checking.TryEnter())
             return "another proposal is being checked: send it again";
         try

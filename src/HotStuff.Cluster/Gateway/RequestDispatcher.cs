@@ -235,7 +235,7 @@ internal sealed class RequestDispatcher(
     {
         if (++_proposals > MaxProposals)
             return ClientDisconnect.BadMessage;
-        var problem = epochs.Propose(proposal.Change.Memory);
+        var problem = proposal.Withdrawal.IsEmpty ? epochs.Propose(proposal.Change.Memory) : epochs.Withdraw(proposal.Withdrawal.Memory);
         outbox.TrySendSigned(FrameType.EpochProposed, new EpochProposed { Id = proposal.Id, Problem = problem ?? "" });
         return null;
     }

@@ -18,17 +18,11 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
 
     /// <summary>Starts listening.</summary>
     /// <param name="actors">Receive the clients' requests.</param>
-    /// <param name="addresses">Exchanges address notices with clients.</param>
-    /// <param name="propose">Handles a client's proposal of the next epoch.</param>
+    /// <param name="drafts">Handles proposals and withdrawals of the next epoch.</param>
     /// <param name="failed">Called with a one-line reason if the port fails later.</param>
     /// <param name="cancellation">Cancels the opening.</param>
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
-    public async Task OpenAsync(
-        NodeActors actors,
-        NodeAddresses addresses,
-        Func<NextEpoch, string?> propose,
-        Action<string> failed,
-        CancellationToken cancellation)
+    public async Task OpenAsync(NodeActors actors, EpochOperations drafts, Action<string> failed, CancellationToken cancellation)
     {
         var epochs = opened.Epochs;
         var address = epochs.Self.Address;
@@ -49,13 +43,17 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Subscribed = subscriber => actors.Gateway.Tell(subscriber, sender: null),
             Traces = actors.ClientTraces,
             Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
-            Addresses = addresses,
+            Addresses = epochs.Addresses,
             // An observer's key reads only from that observer, so that it cannot exceed the observers' share of a validator.
             Backups = new BackupReaders(
                 () => settings.BackupKeys.Concat(epochs.Current.Validators.Append(epochs.Self).Select(node => node.IdentityKey)),
                 actors.Backups),
             Warn = text => opened.System.Log.Warning("{0}", text),
-            Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, propose) { Largest = () => epochs.Known.Largest },
+            Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, next => drafts.Propose(next, actors.Consensus))
+            {
+                Largest = () => epochs.Known.Largest,
+                Withdraw = encoded => drafts.Withdraw(encoded, actors.Consensus),
+            },
         };
         try
         {

@@ -321,7 +321,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private ReplicaEpochs CreateEpochs(CurrentEpoch current, IActorRef peers, IReadOnlyList<IActorRef> informed)
     {
         var transitions = new EpochTransitions(opened.Self, _epochs, _system, peers, VerifyHandshake, ClientSignatures);
-        return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.OnInvited)
+        return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.Refresh)
         {
             Warn = line => opened.System.Log.Error("{0}", line),
         };

@@ -114,8 +114,8 @@ public sealed partial class ConsensusActor : UntypedActor
             case WriterActor.Written:
                 OnWritten();
                 break;
-            case Invite invite:
-                _setup.Epochs?.Invite(invite);
+            case RefreshPeers:
+                _setup.Epochs?.RefreshPeers();
                 break;
             case ClientEvent client:
                 if (client.Event.PassedOn)

@@ -8,35 +8,33 @@ namespace HotStuff.Crypto;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AddressBook
 {
-    private ImmutableDictionary<ReplicaId, AddressNotice> _notices = ImmutableDictionary<ReplicaId, AddressNotice>.Empty;
+    private ImmutableDictionary<ReplicaId, Entry> _notices = ImmutableDictionary<ReplicaId, Entry>.Empty;
 
     /// <summary>All notices.</summary>
-    public IEnumerable<AddressNotice> Notices => Volatile.Read(ref _notices).Values;
+    public IEnumerable<AddressNotice> Notices => Volatile.Read(ref _notices).Values.Select(entry => entry.Notice);
 
     /// <summary>Returns the validator with its announced address, if any.</summary>
     public Validator Present(Validator validator) =>
-        Volatile.Read(ref _notices).TryGetValue(validator.Replica, out var notice)
-            ? validator with { Address = notice.Address }
-            : validator;
-
-    /// <summary>
-    /// Like <see cref="Present(Validator)"/>, but ignores a notice for the listed address of another one of <paramref name="validators"/>,
-    /// unless that one has moved away. Peers are told apart by their addresses, so such a notice would cut that validator off.
-    /// </summary>
-    internal Validator PresentAmong(Validator validator, IEnumerable<Validator> validators)
-    {
-        var moved = Present(validator);
-        var isTaken = !IsAt(validator, moved.Address) && validators.Any(other =>
-            other.Replica != validator.Replica && IsAt(other, moved.Address) && IsAt(Present(other), moved.Address));
-        return isTaken ? validator : moved;
-    }
+        Find(validator) is { } notice ? validator with { Address = notice.Address } : validator;
 
     /// <summary>Stores a verified notice; false if it is not newer than the replica's stored notice.</summary>
-    public bool Take(AddressNotice notice) => ImmutableInterlocked.Update(
-        ref _notices,
-        all => all.TryGetValue(notice.Replica, out var known) && known.Number >= notice.Number ? all : all.SetItem(notice.Replica, notice));
+    public bool Take(AddressNotice notice) => Take(notice, identityKey: null);
 
-    private static bool IsAt(Validator validator, ReplicaAddress address) =>
-        validator.Address.Ports.Consensus == address.Ports.Consensus
-        && string.Equals(validator.Address.Host, address.Host, StringComparison.OrdinalIgnoreCase);
+    /// <summary>
+    /// Stores a notice that applies only while the replica has the key that signed it. Dates of different keys are not compared, or a
+    /// stolen key could fix the address for ever.
+    /// </summary>
+    internal bool Take(AddressNotice notice, string? identityKey) => ImmutableInterlocked.Update(
+        ref _notices,
+        all => all.TryGetValue(notice.Replica, out var known) && known.IsOf(identityKey) && known.Notice.Number >= notice.Number
+            ? all
+            : all.SetItem(notice.Replica, new Entry(notice, identityKey)));
+
+    internal AddressNotice? Find(Validator validator) =>
+        Volatile.Read(ref _notices).TryGetValue(validator.Replica, out var one) && one.IsOf(validator.IdentityKey) ? one.Notice : null;
+
+    private sealed record Entry(AddressNotice Notice, string? Key)
+    {
+        public bool IsOf(string? identityKey) => Key is null || Key == identityKey;
+    }
 }

@@ -74,6 +74,10 @@ internal static class EpochRules
             + $"which has at most {limits.MaxBlockBytes} bytes and {limits.MaxBlockCommands} commands of {limits.MaxCommandBytes} bytes";
     }
 
+    /// <summary>A change carries its salvage once as bytes, and once in hexadecimal.</summary>
+    public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
+        NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * Ed25519PublicKeys.SignatureSize))) is not null;
+
     /// <summary>Explains why a change would make later ones impossible; null if it would not.</summary>
     private static string? WhyFinal(EpochConfiguration current, EpochConfiguration next)
     {
@@ -81,20 +85,18 @@ internal static class EpochRules
             return $"its salvage resumes in view {PlainTerms.AsTime(view)}, which leaves too few views: draft it again";
         if (next.NextReplica - current.NextReplica is > MaxNewNumbers and var used)
             return $"it uses up {used} replica numbers, and {MaxNewNumbers} are allowed; the next free one is {current.NextReplica}";
-        // A chain that is short of room already may still make changes that need no more of it.
-        var needed = RoomForChangeOf(next);
-        return (next.Limits != current.Limits || needed > RoomForChangeOf(current)) && NoRoom(needed, next.Limits) is { } tooSmall
+        return NoRoomLater(current.Terms, next.Terms, extraBytes: 0) is { } tooSmall
             ? $"with these limits no later epoch could begin: {tooSmall}"
             : null;
     }
 
-    /// <summary>The size of the changes that must stay possible in an epoch: raising its limits, and a salvage.</summary>
-    private static long RoomForChangeOf(EpochConfiguration epoch)
+    /// <summary>Checks the room for raising the limits. A chain that lacks it already may make changes that need no more.</summary>
+    private static string? NoRoomLater(EpochTerms current, EpochTerms next, long extraBytes)
     {
-        // A change carries its salvage once as bytes, and once in hexadecimal.
-        var salvage = 3L * (SalvageBytes + (epoch.Committee.Quorum * Ed25519PublicKeys.SignatureSize));
-        var lasting = epoch.Terms with { Epoch = new Epoch(1), Protocol = "", Leaders = "", Salvage = null };
-        return EpochFile.EncodedBytes(lasting) + VariableBytes + salvage;
+        return next.Limits != current.Limits || SizeOf(next) > SizeOf(current) ? NoRoom(SizeOf(next) + extraBytes, next.Limits) : null;
+
+        static long SizeOf(EpochTerms terms) =>
+            EpochFile.EncodedBytes(terms with { Epoch = new Epoch(1), Protocol = "", Leaders = "", Salvage = null }) + VariableBytes;
     }
 }
 

@@ -60,6 +60,8 @@ internal static class EpochWarnings
             yield return "the replicas keep fewer results, so a client that retries a command may not learn its result";
         if (after.MaxCommandBytes < before.MaxCommandBytes)
             yield return $"commands above {after.MaxCommandBytes} bytes are rejected";
+        if (EpochRules.TakesRoomOfSalvage(current, next))
+            yield return "blocks may be too small for a salvage, and without one the chain cannot be restored from a backup";
         if (after.SnapshotBlocks < before.SnapshotBlocks || after.SnapshotBytes < before.SnapshotBytes)
             yield return "snapshots become more frequent, so the replicas delete old blocks sooner";
     }

@@ -84,6 +84,15 @@ public static class SignedBytes
         return writer.Written.ToArray();
     }
 
+    /// <summary>A validator's request to drop a draft of the next epoch.</summary>
+    internal static byte[] Withdrawal(ChainId chain, Epoch next, Digest configuration)
+    {
+        var writer = Begin(stackalloc byte[MaxSize], "hotstuff/withdrawal/1"u8, chain);
+        writer.Int64(next.Number);
+        writer.Digest(configuration);
+        return writer.Written.ToArray();
+    }
+
     /// <summary>An address notice: replica number, time and address.</summary>
     public static byte[] Address(ChainId chain, ReadOnlySpan<byte> notice)
     {

@@ -15,7 +15,7 @@ public sealed class AddressAnnouncerTests
         using var attempts = new SemaphoreSlim(0);
         using var stop = new CancellationTokenSource();
         var options = new ClientOptions { Genesis = genesis, EpochFile = "/nowhere/next.json", TimeProvider = new Haste() };
-        var addresses = new NodeAddresses(genesis.ChainId, new AddressBook(), _ => null, (_, _, _) => false, _ => { });
+        var addresses = new NodeAddresses(_ => null, TimeProvider.System);
         var running = new AddressAnnouncer(options, () => Task.FromResult(false), Notice, addresses).RunAsync(stop.Token);
 
         Assert.True(await attempts.WaitAsync(Bound));

@@ -49,7 +49,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public async Task One_replica_cannot_replace_a_pending_change_that_a_quorum_has_approved()
+    public async Task A_draft_with_fewer_approvals_cannot_replace_a_pending_change_that_a_quorum_has_approved()
     {
         await using var nodes = new TestNodes(4);
         await nodes.StartAsync(0, Settings);

@@ -109,10 +109,8 @@ internal sealed class TestNodes : IAsyncDisposable
         NextEpoch.Draft(current, limits: limits with { SignedCommands = current.Limits.SignedCommands }),
         (approved, keys) => approved.Approve(keys.CreateSigner()));
 
-    /// <summary>The same with one approval only.</summary>
-    public NextEpoch Unapproved(NextEpoch next) =>
-        NextEpoch.Draft(Nodes[0].Configuration, next.Configuration.Validators, commitments: next.Configuration.Commitments)
-            .Approve(_keys[0].CreateSigner());
+    /// <summary>The same with only the approvals that invite its new replicas.</summary>
+    public NextEpoch Unapproved(NextEpoch next) => next.ToInvitation(Nodes[0].Configuration);
 
     public Task<HotStuffClient> ConnectAsync() =>
         HotStuffClient.ConnectAsync(ClientOptions);

@@ -137,7 +137,7 @@ public sealed class ConsensusActorTests : ActorTests
             NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1,
             HostRuntime.Default);
         var (present, _) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
-        var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, _ => { });
+        var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, () => { });
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store).Convert() with { Writer = disk, Epochs = epochs }));
         actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
         var write = disk.ExpectMsg<WriterActor.Write>();

@@ -42,6 +42,10 @@ public sealed class InformedApprovalTests : IAsyncLifetime
         var pending = $"pending according to r0: epoch 2, digest {NextEpoch.Load(Draft).Digest}\n{Change}";
         await Eventually.Holds(async () => (await _cluster.RunAsync("epoch", "status")).Output.Contains(pending, StringComparison.Ordinal));
 
+        var withdrawn = await _cluster.RunAsync("epoch", "withdraw", Draft, "--key", _cluster.File("replica-0.key"));
+        Assert.EndsWith("is withdrawn on r0\n", withdrawn.Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("was withdrawn", (await _cluster.RunAsync("epoch", "submit", Draft)).FailedWith(1), StringComparison.Ordinal);
+
         (await _cluster.RunAsync("status", "--json", _cluster.File("status.json"))).Succeeded();
         Assert.Equal(1, (int)JsonNode.Parse(await File.ReadAllTextAsync(_cluster.File("status.json")))![0]!["rules"]!);
 

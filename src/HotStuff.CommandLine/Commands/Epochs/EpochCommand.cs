@@ -12,6 +12,7 @@ internal sealed class EpochCommand : Command
         Add(new EpochReviewCommand());
         Add(new EpochApproveCommand());
         Add(new EpochSubmitCommand());
+        Add(new EpochWithdrawCommand());
         Add(new EpochStatusCommand());
         Add(new EpochSalvageCommand());
     }
