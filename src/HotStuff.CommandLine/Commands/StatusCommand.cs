@@ -25,9 +25,8 @@ internal sealed class StatusCommand : HostCommand
         CommonOptions.RequireWritable(arguments, _json);
         var chain = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
         var (epoch, answers) = chain;
-        var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
-        var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest, isObserver: false))
-            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, highest, isObserver: true)))
+        var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, answers, isObserver: false))
+            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, answers, isObserver: true)))
             .ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers, chain.Observers));
@@ -47,7 +46,7 @@ internal sealed class StatusCommand : HostCommand
     }
 
     /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>
-    private static object Report(Validator validator, NodeStatus? status, long highest, bool isObserver) => new
+    private static object Report(Validator validator, NodeStatus? status, IReadOnlyList<NodeStatus?> answers, bool isObserver) => new
     {
         Id = validator.Replica.Index,
         Address = validator.Address.At(validator.Address.Ports.Client),
@@ -57,7 +56,7 @@ internal sealed class StatusCommand : HostCommand
         Height = status?.Executed.Number,
         CommittedHeight = status?.Committed.Number,
         LockedView = status?.LockedView.Number,
-        Lag = highest - status?.Committed.Number,
+        Lag = status is null ? (long?)null : StatusTable.LagOf(status, answers),
         Peers = status?.PeersProven,
         status?.PendingCommands,
         status?.Timeouts,

@@ -10,11 +10,17 @@ internal static class StatusTable
     private static readonly string[] Columns =
         ["replica", "clients", "view", "leader", "height", "locked view", "lag", "peers", "pending", "timeouts", "version"];
 
+    /// <summary>The blocks below the height that f+1 validators report, so that a liar cannot make the others look late.</summary>
+    public static long LagOf(NodeStatus status, IReadOnlyList<NodeStatus?> validators)
+    {
+        var height = validators.Select(other => other?.Committed.Number ?? 0).OrderDescending().ElementAt((validators.Count - 1) / 3);
+        return Math.Max(0, height - status.Committed.Number);
+    }
+
     public static FoldedTable Of(
         IReadOnlyList<Validator> validators, IReadOnlyList<NodeStatus?> answers, params IReadOnlyList<Follower> observers)
     {
         var table = new FoldedTable(Columns);
-        var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
         var rows = validators.Zip(answers, (validator, answer) => ($"{validator.Replica}", validator, answer))
             .Concat(observers.Select(observer => ($"{observer.Replica.Replica} (observer)", observer.Replica, observer.Status)));
         foreach (var (name, validator, answer) in rows)
@@ -29,7 +35,7 @@ internal static class StatusTable
                     status.Leader == validator.Replica ? $"[bold green]{status.Leader}[/]" : $"{status.Leader}",
                     $"{status.Executed.Number}{(status.DivergedAt is null ? "" : " [red]diverged[/]")}",
                     $"{status.LockedView.Number}",
-                    $"{highest - status.Committed.Number}",
+                    $"{LagOf(status, answers)}",
                     $"{status.PeersProven}",
                     $"{status.PendingCommands}",
                     $"{status.Timeouts}",

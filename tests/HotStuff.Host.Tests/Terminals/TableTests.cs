@@ -36,6 +36,15 @@ public sealed class TableTests
         Assert.Matches("r1 .* 0.2.0, rules 2$", Assert.Single(lines, line => line.Contains("rules", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void One_false_height_does_not_make_the_other_replicas_lag()
+    {
+        var status = new NodeStatus { Replica = default, View = default, Leader = default, Committed = new(10), Executed = default };
+        NodeStatus[] all = [status, status, status with { Committed = new(7) }, status with { Committed = new(1_000_000) }];
+
+        Assert.Equal([0, 0, 3, 0], all.Select(one => StatusTable.LagOf(one, all)));
+    }
+
     private static string[] Lines(IRenderable table, int width)
     {
         using var output = new StringWriter();
