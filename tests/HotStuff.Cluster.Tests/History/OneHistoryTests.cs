@@ -53,7 +53,7 @@ public sealed class OneHistoryTests : IDisposable
         var known = new KnownEpochs(Chain.Trusting(isTrusted ? Chain.Restored : Chain.First), []);
         var factory = new EpochFactory(NodeSettings.From(NodeConfiguration.Reference), _store, known, _ => Chain.Signers[0], null, 1, HostRuntime.Default);
         List<string> warnings = [];
-        var epochs = new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, _ => { })
+        var epochs = new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, () => { })
         {
             Warn = warnings.Add,
         };
