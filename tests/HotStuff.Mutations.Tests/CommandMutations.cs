@@ -52,7 +52,7 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "an evicted session can be opened again",
             Table,
-            "MayHaveBeenEvicted(segment) || ",
+            "HasExpired(segment) || ",
             "",
             ["command of a forgotten session"],
             ["ExecutedOnce"]),

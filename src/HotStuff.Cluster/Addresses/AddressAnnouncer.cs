@@ -8,7 +8,7 @@ namespace HotStuff.Cluster;
 /// address.
 /// </summary>
 internal sealed class AddressAnnouncer(
-    ClientOptions options, Func<Task<bool>> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
+    Func<ClientOptions> options, Func<Task<bool>> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
@@ -22,7 +22,7 @@ internal sealed class AddressAnnouncer(
         var pause = FirstPause;
         while (true)
         {
-            await Task.Delay(pause, options.TimeProvider, cancellation)
+            await Task.Delay(pause, options().TimeProvider, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (cancellation.IsCancellationRequested)
                 return;
@@ -41,7 +41,7 @@ internal sealed class AddressAnnouncer(
     {
         try
         {
-            var (notices, epochs) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
+            var (notices, epochs) = await HotStuffClient.ExchangeAddressesAsync(options(), [own()], AnswerBound, cancellation);
             EpochCertified?.Invoke(epochs);
             // Newest first, so that a replayed notice cannot use up a replica's next move.
             foreach (var notice in notices.OrderByDescending(notice => notice.Number))

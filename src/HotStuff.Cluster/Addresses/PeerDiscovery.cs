@@ -14,7 +14,7 @@ internal sealed class PeerDiscovery
 {
     private static readonly TimeSpan LookAheadBound = TimeSpan.FromSeconds(10);
 
-    private readonly ClientOptions _options;
+    private readonly Func<ClientOptions> _options;
     private readonly ReplicaId _self;
     private readonly NodeEpochs _epochs;
     private readonly IActorRef _consensus;
@@ -25,7 +25,7 @@ internal sealed class PeerDiscovery
 
     public PeerDiscovery(NodeSettings settings, Genesis genesis, OpenedNode opened, IActorRef consensus)
     {
-        _options = OptionsOf(settings, genesis, opened.Runtime);
+        _options = () => OptionsOf(settings, opened.Epochs.Known.AddTo(genesis), opened.Runtime);
         _self = opened.Self;
         _epochs = opened.Epochs;
         _consensus = consensus;

@@ -33,6 +33,9 @@ internal sealed class KnownEpochs
     /// <summary>The latest epoch that the genesis file lists.</summary>
     public Epoch Trusted { get; }
 
+    /// <summary>The genesis for this node's own clients, so that retired keys cannot lead them to another history.</summary>
+    public Genesis AddTo(Genesis genesis) => genesis.Trusting(_chain.Since(Epoch.Genesis));
+
     /// <summary>The proposed next epoch, if any. Its new validators already follow the chain.</summary>
     public EpochConfiguration? Next => _next is { } next && next.Epoch > _chain.Latest.Epoch ? next : null;
 

@@ -40,7 +40,8 @@ internal static class NodeStartup
             var warmedUp = settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null
                 ? await WarmUp.RunAsync(settings, genesis, cancellation)
                 : null;
-            await epochs.LookAheadAsync(() => PeerDiscovery.AskEpochsAsync(settings, genesis, environment.Runtime, cancellation));
+            await epochs.LookAheadAsync(
+                () => PeerDiscovery.AskEpochsAsync(settings, epochs.Known.AddTo(genesis), environment.Runtime, cancellation));
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);

@@ -16,7 +16,7 @@ public sealed class AddressAnnouncerTests
         using var stop = new CancellationTokenSource();
         var options = new ClientOptions { Genesis = genesis, EpochFile = "/nowhere/next.json", TimeProvider = new Haste() };
         var addresses = new NodeAddresses(_ => null, TimeProvider.System);
-        var running = new AddressAnnouncer(options, () => Task.FromResult(false), Notice, addresses).RunAsync(stop.Token);
+        var running = new AddressAnnouncer(() => options, () => Task.FromResult(false), Notice, addresses).RunAsync(stop.Token);
 
         Assert.True(await attempts.WaitAsync(Bound));
         Assert.True(await attempts.WaitAsync(Bound));
