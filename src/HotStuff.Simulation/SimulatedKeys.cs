@@ -37,7 +37,9 @@ public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSi
     public static SimulatedKeys Real(int size, bool signedCommands, string signatures = "ed25519", string protocol = "chained")
     {
         var (genesis, keys) = KeyGenerator.Generate("simulated", size, signedCommands, protocol: protocol, signatures: signatures);
+#pragma warning disable RS0030 // For simulated replicas, which ignore an epoch's certificates once they know its end.
         return new SimulatedKeys(genesis.Committee, [.. keys.Select(key => key.CreateSigner())], () => new MessageVerifier(genesis));
+#pragma warning restore RS0030
     }
 
     private static MessageVerifier VerifierOf(Committee committee, QuorumCertificate? opening, bool signedCommands) => new(

@@ -128,6 +128,13 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         block?.Epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica)
         && block.Epoch != _lostEpoch && block.View < Salvage.FirstView;
 
+    /// <summary>
+    /// Whether signatures say anything about this replica's snapshot. Those of an ended epoch, or at the height of a salvage's block, may
+    /// be of another history, and must not stop the node.
+    /// </summary>
+    private bool Counts(Epoch epoch, Height height) =>
+        _setup.History?.Invoke().EndOf(epoch) is null && !(_setup.Store.FindCommitted(height)?.View >= Salvage.FirstView);
+
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
     {
@@ -155,7 +162,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
                         new CheckpointNotice(link.Own, _setup.Signer.Replica, new Unverified<CheckpointCertificate>(certificate))),
                     ActorRefs.NoSender);
         }
-        else if (_last is null || share.Statement.Height > _last.Height)
+        else if ((_last is null || share.Statement.Height > _last.Height) && Counts(share.Statement.Epoch, share.Statement.Height))
         {
             _shares.Add(share);
             Certify(share.Statement.Height);
@@ -165,7 +172,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Forms the certificate once the local snapshot and a quorum of shares exist.</summary>
     private void Certify(Height height)
     {
-        if (Find(height) is not { } own)
+        if (Find(height) is not { } own || !Counts(_setup.Committee.Epoch, height))
             return;
         if (_shares.QuorumAt(height) is not var (statement, shares))
         {
@@ -215,6 +222,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private void OnCertificate(CheckpointCertificate certificate)
     {
         if (certificate.Height <= _last?.Height || Find(certificate.Height) is not { } snapshot)
+            return;
+        if (!Counts(certificate.Statement.Epoch, certificate.Height))
             return;
         if (snapshot.Manifest.Digest != certificate.Statement.Snapshot)
             throw Diverged(certificate.Height);

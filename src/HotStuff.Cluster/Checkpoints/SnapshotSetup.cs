@@ -18,6 +18,9 @@ internal sealed record SnapshotSetup
     /// <summary>Combines shares.</summary>
     public required MessageVerifier Verifier { get; init; }
 
+    /// <summary>Null for a host that does not follow epochs.</summary>
+    public Func<ChainHistory>? History { get; init; }
+
     public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 
     public required IReplicaStore Store { get; init; }

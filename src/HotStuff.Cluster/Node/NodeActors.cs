@@ -225,6 +225,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Committee = current.Committee,
             Signer = current.Signer,
             Verifier = current.Verifier,
+            History = () => _epochs.Known.Chain.History,
             LimitsIn = _epochs.Known.LimitsIn,
             Store = _store,
             Backend = _backend,

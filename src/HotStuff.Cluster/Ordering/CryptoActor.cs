@@ -218,7 +218,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     {
         ProtocolMessage protocol => Checked(protocol.Message, frame),
         InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message), share.From),
+#pragma warning disable RS0030 // The snapshot actor asks the history, because the epoch may end while the message waits.
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
+#pragma warning restore RS0030
         PassOn passOn => Checked(new BatchVerification(_setup.Verifier, passOn.Segments), passOn.From, frame),
         DisseminationFrame { Message: LaneBatch batch }
             when _setup.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Reason is { } refusal => Outcome.Refused(refusal),

@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.TestKit;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Crypto.Tests;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
@@ -149,6 +150,28 @@ public sealed class SnapshotActorTests : ActorTests
         foreach (var peer in new[] { 1, 2, 3 })
             actor.Tell(ShareOf(peer, 10, contents: 2));
         ExpectMsg<Terminated>();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_certificate_of_an_abandoned_history_or_of_retired_keys_does_not_stop_the_node(bool hasEnded)
+    {
+        var (genesis, lost, epochs) = (Validators.Genesis, _blocks[9], EpochChain.Of(Validators.Genesis));
+        var own = hasEnded ? lost : Block.Create(genesis.ChainId, lost.Epoch, Salvage.FirstView, lost.Height, lost.Proposer, lost.Justify, []);
+        var history = (hasEnded ? epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers) : epochs).History;
+        using var store = new MemoryStore(genesis.ChainId);
+        store.Commit([.. _blocks.Take(9), own]);
+        var setup = new SnapshotActor.Setup(genesis.Committee, Validators.Signers[0], _verifier, store, genesis.Limits, CreateTestProbe());
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { History = () => history }));
+        actor.Tell(new SnapshotActor.Taken(own, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
+        var shares = Enumerable.Range(1, 3).Select(peer => ShareOf(peer, 10, contents: 2)).ToList();
+
+        // Unlike Tell, Receive lets exceptions through.
+        shares.ForEach(share => actor.Receive(share));
+        actor.Receive(_verifier.Combine(shares[0].Value.Statement, [.. shares.Select(share => share.Value.Share)]).Certificate!);
+
+        Assert.Null(Assert.Single(store.Snapshots.All).Certificate);
     }
 
     [Fact]

@@ -65,7 +65,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             ? $"epoch {epoch.Epoch.Number} has begun already"
             : $"epoch {epoch.Epoch.Number} has begun with {EpochReview.NodesOf(epoch.Terms)}");
         if (epoch.Salvage is not null && (waited ?? proposed).Status.Epochs?.UpTo(epoch.Epoch).End is { Statement: var end })
-            Console.Out.WriteLine($"the old history has ended: its blocks below height {end.Height.Number} are kept, and no others");
+            Console.Out.WriteLine($"the old history ends with block {end.Closing} at height {end.Height.Number}");
         return ExitCode.Ok;
     }
 }
