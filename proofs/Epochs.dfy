@@ -1,4 +1,5 @@
-// An epoch has one successor, and the chains of all replicas are one chain across epochs.
+// An epoch has one successor, and the chains of all replicas are one chain across epochs. A replica that installs a
+// checkpoint stays on that chain, also after a salvage and if keys are retired.
 include "Steps.dfy"
 
 module Epochs {
@@ -92,5 +93,86 @@ module Epochs {
     var q :| Committed(epochs[j], q, b);
     if i == j { InvImpliesAgreement(epochs[i].c, epochs[i].s); }
     else { AllIsBelowTheEnd(epochs[i].c, epochs[i].s, epochs[i].closing, r, a); }
+  }
+
+  // ---------- salvages and retired keys --------------------------------------------------------------------------------------------
+
+  // `abandoned` has the blocks, by epoch, that replicas committed before a salvage replaced their run. Their certificates still verify.
+  // A quorum of the keys of a `retired` epoch signs anything. `stateAfter` is the deterministic state machine.
+  datatype History = History(epochs: seq<Epoch>, abandoned: iset<(nat, Block)>, retired: set<nat>, stateAfter: (nat, Block) -> nat) {
+    ghost predicate HasEnded(i: nat) { i < |epochs| - 1 }
+    ghost predicate Ok() {
+      |epochs| > 0 && Chain(epochs) && (forall lost | lost in abandoned :: HasEnded(lost.0)) && (forall i | i in retired :: HasEnded(i))
+    }
+    ghost predicate Includes(i: nat, block: Block) { if HasEnded(i) then Extends(epochs[i].closing, block) else Executed(epochs, i, block) }
+  }
+
+  // A salvage replaces the run of the latest epoch with any other run that reaches an end. The runs need not share a block.
+  ghost function Salvage(h: History, resumed: Epoch, next: Epoch): History
+    requires h.Ok()
+  {
+    var last: nat := |h.epochs| - 1;
+    h.(epochs := h.epochs[..last] + [resumed, next],
+       abandoned := h.abandoned + iset lost: (nat, Block) | lost.0 == last && Executed(h.epochs, last, lost.1))
+  }
+
+  lemma SalvageKeepsEarlierEpochs(h: History, resumed: Epoch, next: Epoch)
+    requires h.Ok() && Inv(resumed.c, resumed.s) && IsEnd(resumed.c, resumed.s, resumed.closing) && Inv(next.c, next.s)
+    ensures Salvage(h, resumed, next).Ok()
+    ensures forall i: nat, block | h.HasEnded(i) && h.Includes(i, block) :: Salvage(h, resumed, next).Includes(i, block)
+  {
+    hide Inv, IsEnd;
+    var after := Salvage(h, resumed, next).epochs;
+    assert forall i | 0 <= i < |h.epochs| - 1 :: after[i] == h.epochs[i];
+  }
+
+  lemma RetiringKeysKeepsTheHistory(h: History, i: nat)
+    requires h.Ok() && h.HasEnded(i)
+    ensures h.(retired := h.retired + {i}).Ok()
+  {}
+
+  // ---------- installing a checkpoint ----------------------------------------------------------------------------------------------
+
+  datatype Checkpoint = Checkpoint(epoch: nat, block: Block, state: nat)
+
+  ghost predicate HasTrueState(h: History, p: Checkpoint) { p.state == h.stateAfter(p.epoch, p.block) }
+
+  // The checkpoints for which a valid certificate can exist.
+  ghost predicate IsSigned(h: History, p: Checkpoint) {
+    p.epoch in h.retired || (HasTrueState(h, p) && (Executed(h.epochs, p.epoch, p.block) || (p.epoch, p.block) in h.abandoned))
+  }
+
+  // An honest witness has computed the snapshot, although possibly in an abandoned run.
+  ghost predicate AreWitnesses(h: History, p: Checkpoint, committee: Committee, witnesses: set<Replica>) {
+    committee.Ok() && Below(witnesses, committee.size) && forall r | r in witnesses && committee.IsHonest(r) :: HasTrueState(h, p)
+  }
+
+  // The rule of CheckpointClaim, for a replica that knows whether the checkpoint's epoch has ended.
+  ghost predicate MayInstall(h: History, p: Checkpoint, committee: Committee, witnesses: set<Replica>) {
+    IsSigned(h, p)
+    && (h.HasEnded(p.epoch) ==> Extends(h.epochs[p.epoch].closing, p.block))
+    && (p.epoch in h.retired ==> |witnesses| > committee.MaxFaulty())
+  }
+
+  lemma InstallsOnlyTheHistory(h: History, p: Checkpoint, committee: Committee, witnesses: set<Replica>)
+    requires h.Ok() && AreWitnesses(h, p, committee, witnesses) && MayInstall(h, p, committee, witnesses)
+    ensures h.Includes(p.epoch, p.block)
+    ensures HasTrueState(h, p)
+  {
+    hide Inv, IsEnd;
+    if |witnesses| > committee.MaxFaulty() {
+      if witnesses <= committee.byzantine { SubsetSize(witnesses, committee.byzantine); }
+      var r :| r in witnesses && r !in committee.byzantine;
+      assert committee.IsHonest(r);
+    }
+  }
+
+  // Each block that a salvage gives up has a valid checkpoint certificate that is not in the history.
+  lemma SignaturesAreNotEnough(h: History, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
+    requires h.Ok() && Executed(h.epochs, |h.epochs| - 1, lost) && !Extends(resumed.closing, lost)
+    ensures IsSigned(Salvage(h, resumed, next), p) && !Salvage(h, resumed, next).Includes(p.epoch, p.block)
+  {
+    hide Inv, IsEnd;
+    p := Checkpoint(|h.epochs| - 1, lost, h.stateAfter(|h.epochs| - 1, lost));
   }
 }
