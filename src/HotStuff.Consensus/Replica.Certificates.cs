@@ -45,7 +45,7 @@ public sealed partial class Replica
         if (_tree.Find(certificate.Block) is null)
             return;
         _safety.MoveLock(certificate, _tree);
-        if (_rules.CommitAfter(certificate, _tree) is { } newest)
+        if (_rules.CommitAfter(certificate, _tree) is { } newest && (_endCertificate is not null || !_salvage.Postpones(certificate, newest)))
             Commit(newest, certificate);
     }
 

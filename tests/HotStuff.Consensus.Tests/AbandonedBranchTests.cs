@@ -36,6 +36,16 @@ public sealed class AbandonedBranchTests
     }
 
     [Fact]
+    public void During_a_salvage_a_branch_that_turns_up_late_is_not_committed_by_its_own_certificates()
+    {
+        var replica = _inputs.Started(0);
+        var change = EpochChange.Create(new Epoch(1), new byte[1], salvage: new Salvage(Salvage.FirstView, _inputs.Certify(_lost[0])));
+        replica.Happens(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
+
+        Assert.Equal(_lost[0].Height, CommittedAfter("blocks", replica));
+    }
+
+    [Fact]
     public void A_checkpoint_of_another_epoch_does_not_become_the_root()
     {
         var replica = _inputs.Started(0);

@@ -19,7 +19,7 @@ public class GoldenTraceTests
     [InlineData("hotstuff2", 7, "7d43c01c09ba7a71")]
     [InlineData("basic", 4, "f5820b681eb2d01d")]
     [InlineData("basic", 7, "75b201bc1c6d1dcf")]
-    [InlineData("fast", 4, "8a5d47011fb81e21")]
+    [InlineData("fast", 4, "84c9f7f370f9e393")]
     [InlineData("fast", 7, "db0f2f61350a1f6b")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {

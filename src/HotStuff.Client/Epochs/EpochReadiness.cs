@@ -41,6 +41,15 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         }
     }
 
+    /// <summary>Why a restore cannot end at its block; null if it can. Replicas that are beyond that block never vote for it.</summary>
+    public string? WhyNotRestored => next.Salvage is { IsExact: true, From.View: var last }
+        && Reports.Where(one => one.Report?.HighestCertified is { View: var view } highest
+                && highest.Statement.Epoch == Current.Epoch && view > last && view < Salvage.FirstView)
+            .Select(one => one.Replica).ToList() is var beyond && beyond.Count > Current.Committee.MaxFaulty
+            ? $"{string.Join(", ", beyond)} have later blocks than the backup, so the chain would halt: "
+                + "restore them with --lost-chain first, or salvage without --backup"
+            : null;
+
     /// <summary>Why a new validator that runs may not have the state yet; null if all of them have it.</summary>
     /// <remarks>Only among the reports of a quorum is the chain's height bounded from both sides by honest ones.</remarks>
     public string? WhyNotCaughtUp =>
@@ -62,6 +71,8 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             return "incremental snapshots";
         if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
             return "maxResultBytes (--wide)";
+        if (next.Limits.History > Current.Limits.History && report?.Version is ['0', '.', '1' or '2' or '3', '.', ..])
+            return "salvages that end the clients' sessions";
         // The same builds that report the version of their rules support observers.
         return report is { RulesVersion: null } && !next.Observers.IsEmpty && Current.Observers.IsEmpty ? "observers" : null;
     }

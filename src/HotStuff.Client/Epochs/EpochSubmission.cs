@@ -108,7 +108,8 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return await InviteAsync(status, missing, cancellation);
 
         var readiness = new EpochReadiness(status, next.Configuration);
-        if (!Force && (readiness.WhyItWouldStop ?? await NewKeysCheck.AskAsync(replicas, current, next, cancellation)) is { } unready)
+        var halts = readiness.WhyNotRestored ?? readiness.WhyItWouldStop;
+        if (!Force && (halts ?? await NewKeysCheck.AskAsync(replicas, current, next, cancellation)) is { } unready)
             return new EpochOutcome(EpochStage.Rejected, status, unready);
         if (!Force && readiness.WhyNotCaughtUp is { } behind)
             return await InviteAsync(status, behind, cancellation);

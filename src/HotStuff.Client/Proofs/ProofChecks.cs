@@ -34,7 +34,7 @@ internal static class ProofChecks
         return null;
     }
 
-    /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest, and that the history has not outdated them.</summary>
+    /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest, and that the history agrees.</summary>
     /// <returns>A one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</returns>
     public static string SignersProblem(
         EpochChain known,

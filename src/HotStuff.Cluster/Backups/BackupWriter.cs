@@ -109,7 +109,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         }
 
         throw failure ?? new BackupSourceException(
-            $"no replica offers a checkpoint that epoch {Epochs.Latest.Epoch.Number} confirms: try again when that epoch has one");
+            $"no replica offers a checkpoint that epoch {Epochs.Latest.Epoch.Number} confirms: try again later, or trust one with --from");
     }
 
     /// <summary>The offers that may be in the history, the highest first. Null stands for all blocks since genesis.</summary>
@@ -129,7 +129,8 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
                 return false;
             foreach (var (from, _) in decoded.Where(offer => offer.Offered?.Value.Statement == claim.Statement))
                 claim.AddWitness(from);
-            return AcceptsStale || !claim.NeedsWitnesses;
+            // A single source has no witnesses. The backup's description then warns that it must be trusted.
+            return AcceptsStale || From is not null || !claim.NeedsWitnesses;
         }
     }
 

@@ -47,7 +47,6 @@ internal sealed class NodeEpochs
             : signer;
         _settings = settings;
         _store = store;
-        _next = next;
         LatestVersion = latestVersion;
         Certificate = new OwnCertificate(genesis.ChainId, () => _signer, _time);
         var secret = settings.Ops.SecretFile is { } file ? MemberSecret.Load(file) : null;
@@ -67,6 +66,8 @@ internal sealed class NodeEpochs
         ClientKeys = genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null;
         Known = new KnownEpochs(genesis, store.Handovers);
         StoredHistory.Reconcile(store, Known.Chain);
+        // A genesis file with later epochs also serves as the epoch file of a replica that has joined or has new keys.
+        _next = Known.Trusted > (next?.Epoch ?? Epoch.Genesis) ? Known.Chain.Find(Known.Trusted) : next;
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
         Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion, runtime);
@@ -194,6 +195,15 @@ internal sealed class NodeEpochs
     /// </summary>
     public bool Verify(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
+        // A replica that is several epochs behind must not take retired keys for those of today's validators.
+        var chain = Known.Chain;
+        if (chain.Find(new Epoch(chain.Latest.Epoch.Number - 1)) is { } before && before.Epoch > _current.Epoch
+            && (before.Find(replica) ?? chain.Latest.Find(replica)) is not null)
+        {
+            return IsValidIn(chain.Latest) || IsValidIn(before) || Array.Exists(
+                [_next, _certified?.Latest], later => later?.Epoch > chain.Latest.Epoch && IsValidIn(later));
+        }
+
         if (_identities.GetValueOrDefault(replica)?.Verify(replica, message.Span, signature) == true)
         {
             _replaced.TryRemove(replica, out _);

@@ -68,6 +68,12 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
             ? salvage.IsExact && view >= salvage.From.View && block != salvage.From.Block
             : safety.Record.Floor >= Salvage.FirstView && block != safety.HighQc.Block);
 
+    /// <summary>
+    /// Whether a commit must wait for a certificate of the new views. A branch that turns up late may have lost against another one there.
+    /// </summary>
+    public bool Postpones(QuorumCertificate cause, Block committed) =>
+        cause.View < Salvage.FirstView && committed.View > Decision?.From.View;
+
     /// <summary>Whether a batch may be ordered in a view. After the skip, a faulty leader could otherwise order lost commands.</summary>
     public static bool Allows(View view, CommandSegment batch) =>
         view < Salvage.FirstView || (EpochChange.IsChange(batch) && EpochChange.SalvageOf(batch) is not null);

@@ -43,10 +43,11 @@ internal sealed class ChainHistory(Epoch latest, Func<Epoch, MessageVerifier?> v
             .Any(epoch => epoch is not null && replicas.Count(epoch.Committee.Contains) >= epoch.Committee.OneHonest);
 
 #pragma warning disable RS0030 // This is the type that the ban refers to.
-    /// <summary>Whether a checkpoint is signed and not ruled out. Only a <see cref="CheckpointClaim"/> confirms it.</summary>
-    public bool MayInclude(CheckpointCertificate checkpoint) =>
-        !Excludes(checkpoint.Statement.Epoch, checkpoint.Height, checkpoint.Statement.Block)
-        && verifierOf(checkpoint.Statement.Epoch)?.Verify(new Unverified<CheckpointCertificate>(checkpoint)).Value is not null;
+    /// <summary>Null unless a checkpoint is signed and not ruled out. Only a <see cref="CheckpointClaim"/> confirms it.</summary>
+    public Verified<CheckpointCertificate>? Candidate(Unverified<CheckpointCertificate> offered) =>
+        offered.Value.Statement is var (epoch, height, block, _) && !Excludes(epoch, height, block)
+            ? verifierOf(epoch)?.Verify(offered).Value
+            : null;
 
     /// <summary>Returns blocks that are worth storing until hashes connect them to the history; null if they are invalid.</summary>
     public ImmutableArray<Block>? Candidates(Height first, IReadOnlyList<Block> oldestFirst, Unverified<QuorumCertificate> certificate) =>

@@ -10,19 +10,19 @@ namespace HotStuff.Crypto;
 internal sealed class CheckpointClaim
 {
     private readonly ChainHistory _history;
-    private readonly CheckpointCertificate _certificate;
+    private readonly Verified<CheckpointCertificate> _certificate;
     private readonly HashSet<ReplicaId> _witnesses = [];
 
     // The lowest block that is known to be in the history.
     private (Height Height, BlockId Id) _reached;
 
-    private CheckpointClaim(ChainHistory history, CheckpointCertificate certificate)
+    private CheckpointClaim(ChainHistory history, Verified<CheckpointCertificate> certificate)
     {
         (_history, _certificate) = (history, certificate);
         _reached = history.EndOf(Statement.Epoch) is { } end ? (end.Height, end.Closing) : (Statement.Height, Statement.Block);
     }
 
-    public CheckpointStatement Statement => _certificate.Statement;
+    public CheckpointStatement Statement => _certificate.Value.Statement;
 
     /// <summary>The block that <see cref="Take"/> needs next; null once the checkpoint's height is reached.</summary>
     public BlockId? MissingBlock => _reached.Height > Statement.Height ? _reached.Id : null;
@@ -31,7 +31,7 @@ internal sealed class CheckpointClaim
 
     /// <summary>Null if the certificate is forged, of an unknown epoch, or ruled out by the end of its epoch.</summary>
     public static CheckpointClaim? Of(ChainHistory history, Unverified<CheckpointCertificate> offered) =>
-        history.MayInclude(offered.Value) ? new CheckpointClaim(history, offered.Value) : null;
+        history.Candidate(offered) is { } signed ? new CheckpointClaim(history, signed) : null;
 
     /// <summary>Follows one parent hash; false for any block but <see cref="MissingBlock"/>.</summary>
     public bool Take(Block block)
@@ -55,7 +55,7 @@ internal sealed class CheckpointClaim
 
         private Confirmed(CheckpointClaim claim) => _claim = claim;
 
-        public CheckpointCertificate Certificate => _claim._certificate;
+        public CheckpointCertificate Certificate => _claim._certificate.Value;
 
         /// <summary>Null if evidence is missing, or shows another block at the checkpoint's height.</summary>
         public static Confirmed? Of(CheckpointClaim claim) => claim.NeedsWitnesses ? null : WithoutWitnesses(claim);
@@ -67,7 +67,7 @@ internal sealed class CheckpointClaim
         /// <summary>The event that installs the snapshot; null unless the snapshot's last block is the certified one.</summary>
         public ReplicaEvent.CheckpointFetched? Install(Block last) =>
 #pragma warning disable RS0030 // The certificate is confirmed.
-            MessageVerifier.VerifyRoot(new Verified<CheckpointCertificate>(Certificate), last) is { } root
+            MessageVerifier.VerifyRoot(_claim._certificate, last) is { } root
 #pragma warning restore RS0030
                 ? new ReplicaEvent.CheckpointFetched(root) { Head = _claim._history.EndOf(last.Epoch)?.Closing ?? last.Id }
                 : null;

@@ -58,7 +58,8 @@ public sealed class EpochChain
         ended.Number >= 0 && ended.Number < _handovers.Length ? _handovers[(int)ended.Number] : null;
 
     /// <summary>The certificate that ended an epoch; null unless it is known.</summary>
-    internal Verified<EndCertificate>? EndOf(Epoch ended) => HandoverOf(ended) is { } handover ? new(handover.End) : null;
+    internal Verified<EndCertificate>? EndOf(Epoch ended) =>
+        HandoverOf(ended) is { } handover ? VerifierOf(ended)!.Verify(new Unverified<EndCertificate>(handover.End)).Value : null;
 
     /// <summary>Adds the untrusted handovers that are new. Null and a problem if one is invalid, or is of another history.</summary>
     internal EpochChain? Merge(IEnumerable<Handover> handovers, out string problem)

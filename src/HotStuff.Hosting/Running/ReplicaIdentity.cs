@@ -21,7 +21,7 @@ internal sealed class ReplicaIdentity(Genesis genesis, IReplicaSigner signer, Ke
         var genesis = Genesis.Load(settings.GenesisFile);
         var first = EpochConfiguration.Of(genesis);
         // Keys of a later epoch can be checked only after reading the store.
-        var mayBeLater = settings.NextEpochFile is not null
+        var mayBeLater = settings.NextEpochFile is not null || !genesis.Handovers.IsEmpty
             || (Directory.Exists(settings.DataDirectory) && Directory.EnumerateFileSystemEntries(settings.DataDirectory).Any());
         if (settings.Signer.Address is { } address)
         {

@@ -146,6 +146,20 @@ public sealed class EpochSubmissionTests
         Assert.NotNull(SalvageChoice.WhyNotApprove(SalvageIn(view), Now, alone));
     }
 
+    [Fact]
+    public async Task A_restore_is_rejected_if_more_than_f_replicas_still_have_later_blocks()
+    {
+        var last = Block.GenesisCertificate(Current.ChainId);
+        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true)), 0, 1, 2);
+        var restored = Report() with { Version = "0.4.0" };
+        var intact = restored with { HighestCertified = last with { Statement = last.Statement with { View = new View(9) } } };
+
+        _replicas.Status = new ChainStatus(Current, [restored, restored, intact, intact]);
+        Assert.StartsWith("r2, r3 have later blocks than the backup", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
+        _replicas.Status = new ChainStatus(Current, [restored, restored, restored, intact]);
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
+    }
+
     private static NextEpoch SalvageIn(View view) =>
         NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId)));
 

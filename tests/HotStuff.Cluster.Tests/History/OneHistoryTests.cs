@@ -66,6 +66,20 @@ public sealed class OneHistoryTests : IDisposable
     }
 
     [Fact]
+    public void A_new_replica_finds_itself_in_a_recent_genesis_file_and_rejects_its_peers_retired_keys()
+    {
+        using var joined = ReplicaKeys.Create(Chain.First.Latest, new ReplicaId(4)).CreateSigner();
+        var self = new Validator(joined.Replica, joined.IdentityKey, joined.ShareKey, PortPlan.Default.Local(4));
+        var (blocks, renewed) = Chain.End(Chain.Lost, Chain.First.Renewing(1));
+        var recent = renewed.EndAt(Chain.Child(blocks[^1]), NextEpoch.Draft(renewed.Latest, [.. renewed.Latest.Validators, self]), Chain.Signers.Skip(1));
+
+        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), joined, _store, null, 1, HostRuntime.Default);
+
+        Assert.Equal(self, epochs.Self);
+        Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => epochs.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+    }
+
+    [Fact]
     public void A_backup_of_the_lost_history_neither_seeds_a_replica_nor_verifies_with_a_recent_genesis_file()
     {
         using var lost = Chain.BackupOf(Chain.Lost, Chain.First);
