@@ -219,6 +219,20 @@ public sealed class NextEpochTests
     }
 
     [Fact]
+    public void A_change_that_is_forwarded_again_is_not_decoded_again()
+    {
+        var changes = new ApprovedChanges(Current, latestVersion: 1);
+        var change = Approve(Replace(3), 0, 1, 2).ToChange(Current.Limits);
+        Assert.True(changes.IsApproved(change));
+        Assert.False(changes.IsApproved(Approve(Replace(3), 0, 1, 3).ToChange(Current.Limits)));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.True(changes.IsApproved(change));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, change.Encoded.Length);
+    }
+
+    [Fact]
     public void A_version_of_the_rules_that_the_binary_lacks_gets_no_vote()
     {
         var change = Approve(NextEpoch.Draft(Current, stateMachineVersion: int.MaxValue), 0, 1, 2).ToChange(Current.Limits);

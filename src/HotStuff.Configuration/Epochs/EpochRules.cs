@@ -106,6 +106,21 @@ internal static class EpochRules
 /// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion) : IEpochChanges
 {
-    public bool IsApproved(CommandSegment change) =>
-        NextEpoch.TryRead(change) is { } next && next.Problem(current) is null && next.Configuration.StateMachineVersion <= latestVersion;
+    // Every replica forwards a pending change to all others until it commits. Checking its keys and approvals each time would take more
+    // CPU time than a busy replica has, and so keep the change from committing.
+    private volatile byte[] _lastApproved = [];
+
+    public bool IsApproved(CommandSegment change)
+    {
+        if (change.Encoded.Span.SequenceEqual(_lastApproved))
+            return true;
+        if (NextEpoch.TryRead(change) is not { } next || next.Problem(current) is not null
+            || next.Configuration.StateMachineVersion > latestVersion)
+        {
+            return false;
+        }
+
+        _lastApproved = change.Encoded.ToArray();
+        return true;
+    }
 }
