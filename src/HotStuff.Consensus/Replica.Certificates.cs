@@ -45,8 +45,11 @@ public sealed partial class Replica
         if (_tree.Find(certificate.Block) is null)
             return;
         _safety.MoveLock(certificate, _tree);
-        if (_rules.CommitAfter(certificate, _tree) is { } newest && (_endCertificate is not null || !_salvage.Postpones(certificate, newest)))
+        if (_rules.CommitAfter(certificate, _tree) is { } newest
+            && (_endCertificate is not null || !_salvage.Postpones(certificate, newest)))
+        {
             Commit(newest, certificate);
+        }
     }
 
     /// <summary>Commits a block and its ancestors, stopping at a closing block.</summary>

@@ -47,7 +47,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
                 && highest.Statement.Epoch == Current.Epoch && view > last && view < Salvage.FirstView)
             .Select(one => one.Replica).ToList() is var beyond && beyond.Count > Current.Committee.MaxFaulty
             ? $"{string.Join(", ", beyond)} have later blocks than the backup, so the chain would halt: "
-                + "restore them with --lost-chain first, or salvage without --backup"
+                + "restore them with --lost-chain first, with the same backup"
             : null;
 
     /// <summary>Why a new validator that runs may not have the state yet; null if all of them have it.</summary>

@@ -74,6 +74,8 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
                 var state = halted is not null ? $"has begun, but {halted}"
                     : status.WhyOutdated is { } unproven ? $"may have begun: {unproven}"
                     : status.Replicas.All(replica => replica is null) ? "may have begun, but no replica answers"
+                    : next.Configuration.Salvage is not null
+                        ? $"has not begun within {bound.TotalSeconds:0} s; if a quorum runs and it does not begin, draft the salvage again"
                     : $"has not begun within {bound.TotalSeconds:0} s; it may still begin when a quorum runs, so keep its new keys";
                 return new EpochOutcome(EpochStage.Submitted, status, $"epoch {Epoch.Number} {state}");
             }

@@ -32,6 +32,13 @@ internal static class SalvageChoice
         .OrderByDescending(certificate => certificate.Step)
         .FirstOrDefault(certificate => status.Epochs?.History.Latest.Verify(new Unverified<QuorumCertificate>(certificate)).Value != null);
 
+    /// <summary>The reports of the replicas that wait after a restore, if f+1 do; otherwise null.</summary>
+    public static List<NodeStatus>? Restored(List<NodeStatus> reports, Committee committee) =>
+        reports.FindAll(replica => replica.Floor >= Salvage.FirstView && replica.View < Salvage.FirstView) is var restored
+        && restored.Count >= committee.OneHonest
+            ? restored
+            : null;
+
     /// <summary>After a restore the decision is exact, so that no old disk can extend the history.</summary>
     public static Salvage Decide(View view, QuorumCertificate from, bool isRestore) => new(view, from) { IsExact = isRestore };
 

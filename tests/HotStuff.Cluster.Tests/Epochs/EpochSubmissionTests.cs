@@ -160,6 +160,15 @@ public sealed class EpochSubmissionTests
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
     }
 
+    [Fact]
+    public void It_takes_more_than_f_restored_replicas_to_make_a_salvage_a_restore()
+    {
+        var restored = Report() with { Floor = Salvage.ViewAt(Now) };
+
+        Assert.Null(SalvageChoice.Restored([restored, Report(), Report(), Report()], Current.Committee));
+        Assert.Equal([restored, restored], SalvageChoice.Restored([restored, Report(), restored, Report()], Current.Committee));
+    }
+
     private static NextEpoch SalvageIn(View view) =>
         NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId)));
 

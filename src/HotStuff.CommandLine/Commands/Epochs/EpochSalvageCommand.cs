@@ -58,20 +58,21 @@ internal sealed class EpochSalvageCommand : HostCommand
                 + "As long as commands are being committed, there is nothing to salvage.");
         }
 
+        var restored = SalvageChoice.Restored(replicas, current.Committee);
         // After a restore, a faulty replica could report a certificate whose blocks are lost.
         var offered = arguments.GetValue(_backup) is { } backup
             ? [CertificateIn(backup, _current.Read(arguments).Genesis, current.Epoch)]
-            : replicas.Select(replica => replica.HighestCertified);
+            : (restored ?? replicas).Select(replica => replica.HighestCertified);
         var from = SalvageChoice.Highest(status, offered) ?? throw new ProblemException("no replica has a certified block of this epoch");
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
-        var isExact = arguments.IsGiven(_backup);
+        var isExact = arguments.IsGiven(_backup) || restored is not null;
         var next = NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact));
         next.Save(file);
 
         foreach (var replica in replicas)
             Console.Out.WriteLine(Describe(replica, view));
         var holders = replicas.Where(replica => replica.HighestCertified?.Block == from.Block).Select(replica => replica.Replica).ToList();
-        if (!isExact && holders.Count <= current.Committee.MaxFaulty)
+        if (!arguments.IsGiven(_backup) && holders.Count <= current.Committee.MaxFaulty)
         {
             Console.Out.WriteLine(
                 $"warning: the block is reported only by {string.Join(", ", holders)}; if it is withheld, the epoch cannot begin: "
