@@ -163,10 +163,13 @@ public sealed partial class ReplicatedState
     public SegmentResults? FindResults(CommandSegment segment) => _clients.Find(segment);
 
     /// <summary>Checks the rights of a batch that is not ordered yet, without changing state; null without authorities.</summary>
-    internal RightsVerdict? CheckRights(CommandSegment segment) => _clients.Access is { } access
-        ? new RightsCheck(access, _machine, segment, _clients.GrantOf(segment.Client), Last?.Time).Run(_clients.HasExpired(segment))
-            with { Epoch = _epoch, Height = Height }
-        : null;
+    internal RightsVerdict? CheckRights(CommandSegment segment)
+    {
+        if (_clients.Access is not { } access)
+            return null;
+        var check = new RightsCheck(access, _machine, segment, _clients.GrantOf(segment.Client), Last?.Time);
+        return check.Run(_clients.HasExpired(segment)) with { Epoch = _epoch, Height = Height };
+    }
 
     /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
     public long HighestExecuted(ClientId client) => _clients.HighestOf(client);
