@@ -9,18 +9,20 @@ internal sealed class ArchiveAppender : IDisposable
 {
     private readonly string _directory;
     private readonly ChainId _chain;
+    private readonly ArchiveDisk _disk;
     private (ArchiveFile Name, FileStream Stream, RecordFile Records)? _open;
 
     /// <summary>Continues after the last block of the newest file.</summary>
     /// <param name="directory">Created if it is absent.</param>
     /// <param name="genesis">The chain.</param>
     /// <param name="oldestStored">The lowest block that can be written again, if the end of the open file is torn.</param>
+    /// <param name="disk">Performs the writes.</param>
     /// <exception cref="StoreException">The open file is damaged, or is not an archive file of this chain.</exception>
-    public ArchiveAppender(string directory, Genesis genesis, Height oldestStored)
+    public ArchiveAppender(string directory, Genesis genesis, Height oldestStored, ArchiveDisk disk)
     {
-        (_directory, _chain) = (directory, genesis.ChainId);
+        (_directory, _chain, _disk) = (directory, genesis.ChainId, disk);
         Directory.CreateDirectory(directory);
-        NewFile.FlushName(directory);
+        _disk.FlushName(directory);
         foreach (var file in Enumerable.Reverse(ArchiveFile.In(directory)))
         {
             if (TryResume(file, genesis, oldestStored))
@@ -40,10 +42,10 @@ internal sealed class ArchiveAppender : IDisposable
         if (_open is null)
         {
             var file = ArchiveFile.New(_directory, block.Height);
-            var stream = NewFile.OpenPrivate(file.Path, FileMode.CreateNew);
+            var stream = _disk.Open(file.Path, FileMode.CreateNew);
             _open = (file, stream, new RecordFile(stream, file.Path, ArchiveFile.FileType));
             _open.Value.Records.Begin(_chain);
-            NewFile.FlushName(file.Path);
+            _disk.FlushName(file.Path);
         }
 
         if (handover is not null)
@@ -58,7 +60,7 @@ internal sealed class ArchiveAppender : IDisposable
     public void Flush()
     {
         if (_open is { } open)
-            NewFile.Flush(open.Stream);
+            _disk.Flush(open.Stream);
     }
 
     /// <summary>Finishes the open file, if there is one. The next block begins a new file.</summary>
@@ -70,7 +72,7 @@ internal sealed class ArchiveAppender : IDisposable
         Flush();
         Dispose();
         File.Move(file.Path, file.FinishedPath, overwrite: false);
-        NewFile.FlushName(file.Path);
+        _disk.FlushName(file.Path);
     }
 
     public void Dispose()
@@ -99,7 +101,7 @@ internal sealed class ArchiveAppender : IDisposable
         }
         else if (file.IsOpen)
         {
-            var stream = NewFile.OpenPrivate(file.Path, FileMode.Open);
+            var stream = _disk.Open(file.Path, FileMode.Open);
             _open = (file, stream, new RecordFile(stream, file.Path, ArchiveFile.FileType));
             stream.SetLength(end);
         }

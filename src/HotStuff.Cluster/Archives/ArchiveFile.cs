@@ -40,6 +40,8 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
         using var stream = OpenToRead();
         var records = new RecordFile(stream, Path, FileType);
         var end = records.Start;
+        if (IsOpen && HasTornHeader(stream, end))
+            return (null, 0);
         if (stream.Length >= end)
             records.CheckHeader(genesis.ChainId);
         ReadOnlyMemory<byte> lastBlock = default;
@@ -48,6 +50,18 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
         return lastBlock.IsEmpty
             ? (null, end)
             : (new HistoryProofs(genesis).DecodeBlock(lastBlock) ?? throw records.Altered(end, "its last block is malformed"), end);
+    }
+
+    /// <summary>A power loss before the first fsync can keep a file's length, with zeros in place of its content.</summary>
+    private static bool HasTornHeader(FileStream stream, long headerBytes)
+    {
+        if (stream.Length < headerBytes)
+            return false;
+        stream.Position = headerBytes - 1;
+        int next;
+        while ((next = stream.ReadByte()) == 0)
+            continue;
+        return next < 0;
     }
 
     /// <summary>A crash can leave any bytes after the last fsync. The store still has the blocks that were written since.</summary>

@@ -16,12 +16,15 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
 
     private readonly ConcurrentQueue<CheckpointCertificate> _certified = new();
     private ArchiveAppender? _files;
+    private StoreException? _failure;
     private Height _checkpointed;
     private Height _proven;
     private long _prunableBelow;
 
     /// <summary>A file is finished once it has this size.</summary>
     public long FileBytes { get; init; } = 64 * 1024 * 1024;
+
+    public ArchiveDisk Disk { get; init; } = new();
 
     /// <summary>The archive durably holds all blocks of the store below this height.</summary>
     public Height PrunableBelow => new(Volatile.Read(ref _prunableBelow));
@@ -33,7 +36,8 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         set => Volatile.Write(ref field, value);
     }
 
-    private ArchiveAppender Files => _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis, store.OldestHeight);
+    private ArchiveAppender Files =>
+        _files ??= new ArchiveAppender(ArchiveFile.BranchesOf(directory)[^1], genesis, store.OldestHeight, Disk);
 
     /// <summary>Keeps a certificate until its block is archived. The store may prune it before then.</summary>
     public void Certified(CheckpointCertificate certificate) => _certified.Enqueue(certificate);
@@ -42,6 +46,9 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     /// <exception cref="StoreException">The archive cannot be written, or is of another chain.</exception>
     public bool Step()
     {
+        // A failed write may have left a part of a record, which only the next start cuts off.
+        if (_failure is not null)
+            throw _failure;
         try
         {
             var (committed, before) = (store.CommittedHeight, Files.OpenBytes);
@@ -60,7 +67,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StoreException($"the archive in {directory} cannot be written: {e.Message}", e);
+            throw _failure = new StoreException($"the archive in {directory} cannot be written: {e.Message}", e);
         }
     }
 
@@ -92,7 +99,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         if (Files.Last.Height < store.OldestHeight)
             warn($"the archive lacks the blocks from the salvage to {store.OldestHeight.Number - 1}: this replica does not have them");
         Files.Finish();
-        _files = new ArchiveAppender(branch, genesis, store.OldestHeight);
+        _files = new ArchiveAppender(branch, genesis, store.OldestHeight, Disk);
         _checkpointed = _proven = default;
     }
 

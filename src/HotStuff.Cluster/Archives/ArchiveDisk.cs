@@ -1,0 +1,14 @@
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The writes and fsyncs of an archive. The simulator overrides them to make them fail, and to lose what is not durable.</summary>
+internal class ArchiveDisk
+{
+    public virtual FileStream Open(string path, FileMode mode) => NewFile.OpenPrivate(path, mode);
+
+    public virtual void Flush(FileStream file) => NewFile.Flush(file);
+
+    /// <inheritdoc cref="NewFile.FlushName"/>
+    public virtual void FlushName(string path) => NewFile.FlushName(path);
+}
