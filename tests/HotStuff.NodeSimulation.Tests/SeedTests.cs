@@ -54,16 +54,15 @@ public sealed class SeedTests
         Assert.All(Enumerable.Range(1, 15), seed => Assert.Null(NodeWorld.Run(seed, spec).Violation));
     }
 
-    [Theory]
-    [InlineData("backup,liars", "restores")]
-    [InlineData("disaster", "disasters")]
-    [Trait("Run", "long")]
-    public void Replicas_and_whole_chains_come_back_from_backups(string faults, string count)
+    [Fact]
+    public void Seeds_draw_every_order_of_two_events_and_some_have_seven_replicas()
     {
-        var runs = Enumerable.Range(1, 6).Select(seed => NodeWorld.Run(seed, new NodeSpec { Faults = faults.Split(',') })).ToList();
+        var plans = Enumerable.Range(1, 10_000).Select(seed => NodePlan.Draw(new Dice((ulong)seed), new NodeSpec { Replicas = null }))
+            .Where(plan => plan.Faults.Any(fault => fault.Kind == NodeFaults.LifeCycle)).ToList();
 
-        Assert.All(runs, run => Assert.Null(run.Violation));
-        Assert.Contains(runs, run => run.Counts.ContainsKey(count));
+        var kinds = Enum.GetValues<LifeEvent>().Length;
+        Assert.Equal(kinds * kinds, plans.SelectMany(plan => plan.Events.Zip(plan.Events.Skip(1))).Distinct().Count());
+        Assert.Equal([4, 7], plans.Select(plan => plan.Replicas).Distinct().Order());
     }
 
     [Fact]
@@ -80,38 +79,13 @@ public sealed class SeedTests
         }
     }
 
-    [Theory]
-    [InlineData(1014)] // The power fails just after a checkpoint, before its blocks are archived.
-    [InlineData(1232)] // Two more epochs begin while a new observer fetches blocks, and then the chain is idle.
-    [InlineData(5205)] // A client learns of a salvage while it renews an idle session.
-    [InlineData(5211)] // The operators ask during a blackout, when only the liar is back.
-    [InlineData(9849)] // Batches pile up in a gateway while no quorum is up.
-    [Trait("Run", "long")]
-    public void Seeds_that_once_failed_hold(int seed) => Assert.Null(NodeWorld.Run(seed, new NodeSpec()).Violation);
-
-    [Fact]
-    [Trait("Run", "long")]
-    public void An_event_store_with_archives_is_audited_before_and_after_a_disaster()
-    {
-        var spec = new NodeSpec { Faults = ["disaster", "blackout"] };
-        var seed = Enumerable.Range(1, 10_000)
-            .First(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is { IsEventStore: true, HasArchives: true });
-
-        var run = NodeWorld.Run(seed, spec, isTraced: true);
-
-        Assert.Null(run.Violation);
-        Assert.Equal(2, run.Counts["audits"]);
-        Assert.True(run.Counts["journal events"] > 0);
-        Assert.Equal(run.Trace, NodeWorld.Run(seed, spec, isTraced: true).Trace);
-    }
-
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]
     public void Seeds_with_all_faults_hold()
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("NODE_SEEDS") ?? "20", CultureInfo.InvariantCulture);
-        var seeds = new NodeSeeds(new NodeSpec(), 1, count);
+        var seeds = new NodeSeeds(new NodeSpec { Replicas = null }, 1, count);
 
         seeds.Run(CancellationToken.None);
 

@@ -17,7 +17,9 @@ internal sealed class SimulateCommand : HostCommand
     private readonly Option<string> _leaders = NewOption.Choice(
         "--leaders", "The leader election policy (any lets the seed choose)", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
 
-    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "The number of replicas", 4, 1, 64);
+    private readonly Option<int> _replicas = NewOption.Integer(
+        "--replicas", "The number of replicas; with --nodes, some seeds have 7 by default", 4, 1, 64);
+
     private readonly Option<(long First, long Last)> _seeds = SeedsOption();
     private readonly Option<string[]> _faults = FaultsOption();
     private readonly Option<int?> _seed = NewOption.OptionalInteger("--seed", "Runs one seed only", 0, int.MaxValue);
@@ -112,7 +114,9 @@ internal sealed class SimulateCommand : HostCommand
     private NodeSpec NodeSpecOf(ParseResult arguments) => new()
     {
         Protocol = arguments.IsGiven(_protocol) ? arguments.GetRequiredValue(_protocol) : null,
-        Replicas = CommonOptions.ReplicasOf(arguments, _replicas, arguments.GetRequiredValue(_protocol)),
+        Replicas = arguments.IsGiven(_replicas)
+            ? CommonOptions.ReplicasOf(arguments, _replicas, arguments.GetRequiredValue(_protocol))
+            : null,
         Faults = arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : NodeFaults.Names,
     };
 

@@ -39,7 +39,7 @@ internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, st
             throw new ProblemException($"{seeds.Violated} of {seeds.Count} seeds fail a check");
         }
 
-        if (HasAllFaults && spec.Replicas >= 4 && seeds.Count >= NodeSeeds.SeedsForAllPaths && seeds.PathsNotReached.Any())
+        if (HasAllFaults && spec.Replicas is not < 4 && seeds.Count >= NodeSeeds.SeedsForAllPaths && seeds.PathsNotReached.Any())
             throw new ProblemException($"no seed reached these rare paths: {string.Join(", ", seeds.PathsNotReached)}");
     }
 
@@ -52,7 +52,7 @@ internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, st
 
     private string CommandOf(long seed) => "hotstuff simulate --nodes"
         + (spec.Protocol is null ? "" : $" --protocol {spec.Protocol}")
-        + $" --replicas {spec.Replicas}"
+        + (spec.Replicas is null ? "" : $" --replicas {spec.Replicas}")
         + (HasAllFaults ? "" : $" --faults {string.Join(',', spec.Faults.DefaultIfEmpty("none"))}")
         + $" --seed {seed} --trace";
 
@@ -62,7 +62,8 @@ internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, st
         var figures = FigureTable.Create();
         figures.AddRow(
             "worlds",
-            $"{seeds.Count:N0} {(seeds.Count == 1 ? "seed" : "seeds")}, {spec.Protocol ?? "any protocol"}, {spec.Replicas} nodes");
+            $"{seeds.Count:N0} {(seeds.Count == 1 ? "seed" : "seeds")}, {spec.Protocol ?? "any protocol"}, "
+            + (spec.Replicas is null ? "4 or 7 nodes" : $"{spec.Replicas} nodes"));
         figures.AddRow(
             "speed",
             $"{time.TotalSeconds:0.0} s: {seeds.Count / time.TotalSeconds:0.0} seeds/s, "

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
@@ -20,20 +21,34 @@ internal sealed class BoundsCheck
     // Allows for an entry per replica, connection, epoch or open request.
     private const long Small = 100;
 
+    private const int ObjectBytes = 32;
+
     private static readonly PropertyInfo ActorOfCell = typeof(ActorCell).GetProperty("Actor", OwnMembers)!;
     private static readonly ConcurrentDictionary<Type, (FieldInfo Field, string? Name)[]> Fields = new();
 
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
     private readonly Stack<(object Value, string Name)> _pending = [];
 
+    /// <summary>The bytes of the buffers, blocks, batches and entries that <see cref="FindExcess"/> has seen.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Describes a collection of the node that exceeds its bound; null if there is none.</summary>
-    public static string? FindExcess(ReplicaNode node, NodeSettings settings)
+    public string? FindExcess(ReplicaNode node, Dictionary<string, long> bounds)
     {
-        var check = new BoundsCheck();
-        check.Add(node, nameof(ReplicaNode));
-        check.AddActors(((ExtendedActorSystem)((IOperatedNode)node).ConsensusSystem).Guardian);
-        return check.Walk(KnownBounds.Of(settings, node.Configuration.Limits));
+        Add(node, nameof(ReplicaNode));
+        AddActors(((ExtendedActorSystem)((IOperatedNode)node).ConsensusSystem).Guardian);
+        return Walk(bounds);
     }
+
+    private static int BytesOf(object value) => value switch
+    {
+        byte[] buffer => buffer.Length,
+        ReadOnlyMemory<byte> slice => slice.Length,
+        ArrayBufferWriter<byte> writer => writer.Capacity,
+        Block block => block.Size,
+        CommandSegment batch => batch.Encoded.Length,
+        _ => ObjectBytes,
+    };
 
     /// <summary>Whether a type is the node's. Blocks and batches are bounded by their decoders, and the state is the user's.</summary>
     private static bool IsOwn(Type type) => !type.IsArray
@@ -69,6 +84,7 @@ internal sealed class BoundsCheck
     {
         while (_pending.TryPop(out var next))
         {
+            Bytes += BytesOf(next.Value);
             if (IsOwn(next.Value.GetType()) || IsPair(next.Value))
             {
                 foreach (var (field, name) in FieldsOf(next.Value.GetType()))

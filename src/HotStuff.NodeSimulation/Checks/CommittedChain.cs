@@ -9,6 +9,15 @@ internal sealed class CommittedChain(NodeWorld world)
 {
     private readonly Dictionary<Height, Block> _blocks = [];
     private readonly ClientKeys _clientKeys = new();
+    private readonly List<LostHistory> _lost = [];
+
+    /// <summary>The number of restores so far; null between a loss and the end of its restore.</summary>
+    public int? History { get; private set; } = 0;
+
+    /// <summary>The size of all blocks that were ever committed, including lost ones.</summary>
+    public long Bytes { get; private set; }
+
+    public StrangerCheck Strangers { get; } = new(world);
 
     public Height Height { get; private set; }
 
@@ -17,10 +26,17 @@ internal sealed class CommittedChain(NodeWorld world)
 
     public Block? Find(Height height) => _blocks.GetValueOrDefault(height);
 
+    /// <summary>Whether no loss has happened since <see cref="History"/> had that value.</summary>
+    public bool IsIn(int? history) => history is not null && history == History;
+
+    public bool IsAbandoned(Block block) => _lost.Exists(lost => lost.Has(block));
+
     public void Committed(SimulatedNode node, Block block)
     {
         if (node.IsByzantine)
             return;
+        if (IsAbandoned(block))
+            world.Fail(Checks.OneHistory, $"{node.Id} commits or installs height {block.Height.Number} of an abandoned history");
         if (!_blocks.TryAdd(block.Height, block))
         {
             if (_blocks[block.Height].Id != block.Id)
@@ -28,6 +44,8 @@ internal sealed class CommittedChain(NodeWorld world)
             return;
         }
 
+        Strangers.Committed(block);
+        Bytes += block.Size;
         world.Agenda.Mix(BitConverter.ToUInt64(block.Id.Hash.ToArray()));
         if (world.IsTraced)
             world.Note($"{node.Id} is the first to commit height {block.Height.Number}, with {block.CommandCount} commands");
@@ -35,12 +53,29 @@ internal sealed class CommittedChain(NodeWorld world)
         LastCommands = block.IsEmpty || block.Height < LastCommands ? LastCommands : block.Height;
     }
 
-    /// <summary>Forgets the blocks above a height, which all replicas have lost.</summary>
-    public void RollBackTo(Height height)
+    /// <summary>Forgets the blocks after a backup, which all replicas have lost.</summary>
+    public void RollBackTo(Backup backup)
     {
+        VerifyLostCommands();
+        _lost.Add(new LostHistory(world, backup.ReadBlocks().LastOrDefault() ?? backup.Committed, _blocks.Values));
+        world.Count("lost commands", _lost[^1].Commands);
+        History = null;
+        var height = backup.Committed.Height;
         for (; Height > height; Height = new Height(Height.Number - 1))
             _blocks.Remove(Height);
         LastCommands = LastCommands < height ? LastCommands : height;
+    }
+
+    public void Resume() => History = _lost.Count;
+
+    /// <summary>Without signatures, no replica can tell a lost command from a new one.</summary>
+    public void VerifyLostCommands()
+    {
+        foreach (var lost in _lost.Where(_ => world.Genesis.Limits.SignedCommands))
+        {
+            foreach (var state in Replay(NewMachine()))
+                state.Observer = lost;
+        }
     }
 
     public void Accused(SimulatedNode accuser, Evidence evidence)
@@ -91,9 +126,9 @@ internal sealed class CommittedChain(NodeWorld world)
     /// <summary>
     /// Compares the honest replicas with the reference. Returns the replica to wait for if one lacks commands, or else null.
     /// </summary>
-    public async Task<string?> CompareReplicasAsync(SimulatedProcess judge)
+    public async Task<string?> CompareReplicasAsync(SimulatedProcess judge, Height needed)
     {
-        var (needed, epoch) = (LastCommands, world.Operator.Epochs[^1].Epoch);
+        var epoch = world.Operator.Current.Epoch;
         var statuses = new List<NodeStatus>();
         foreach (var node in world.Nodes.Where(node => !node.IsByzantine && world.Operator.Current.FindNode(node.Id) is not null))
         {
@@ -101,10 +136,12 @@ internal sealed class CommittedChain(NodeWorld world)
                 return $"{node.Id} to answer";
             if (status.Executed < needed || status.Epoch < epoch)
                 return $"{node.Id} to catch up: it has executed height {status.Executed.Number} of {needed.Number}";
+            if (node.Drive.Snapshots.All.FirstOrDefault(IsOfOtherHistory) is { } snapshot)
+                world.Fail(Checks.OneHistory, $"{node.Id} serves a checkpoint at height {snapshot.Height.Number} of another history");
             statuses.Add(status);
         }
 
-        foreach (var state in Replay(world.Workload.CreateMachine(world.Nodes.Max(node => node.Version))))
+        foreach (var state in Replay(NewMachine()))
         {
             foreach (var status in statuses.Where(status => status.Executed == state.Height && status.StateDigest != state.Digest()))
                 world.Fail(Checks.EqualStates, $"the state of {status.Replica} at height {state.Height.Number} does not fit its blocks");
@@ -112,4 +149,9 @@ internal sealed class CommittedChain(NodeWorld world)
 
         return null;
     }
+
+    private IStateMachine NewMachine() => world.Workload.CreateMachine(world.Nodes.Max(node => node.Version));
+
+    private bool IsOfOtherHistory(Storage.StoredSnapshot snapshot) =>
+        snapshot.Certificate is not null && Find(snapshot.Height)?.Id != snapshot.Manifest.Block;
 }

@@ -10,14 +10,16 @@ namespace HotStuff.NodeSimulation;
 /// </summary>
 internal static class KnownBounds
 {
-    public static Dictionary<string, long> Of(NodeSettings settings, ProtocolLimits limits)
+    public static Dictionary<string, long> Of(NodeSettings settings, IReadOnlyList<EpochConfiguration> epochs)
     {
+        // A table shrinks to a lower limit only when it is used.
+        var (sessions, window) = (epochs.Max(epoch => epoch.Limits.MaxSessions), epochs.Max(epoch => epoch.Limits.ClientWindow));
         (long Bound, string[] Names)[] bounds =
         [
-            (limits.MaxSessions, ["ClientTable._sessions", "ClientTable._byActivity"]),
-            ((long)limits.MaxSessions * limits.ClientWindow, ["ClientTable._kept", "Share.Kept"]),
+            (sessions, ["ClientTable._sessions", "ClientTable._byActivity"]),
+            ((long)sessions * window, ["ClientTable._kept", "Share.Kept"]),
             // Forgotten results stay in the list until they are half of it.
-            ((2 * limits.ClientWindow) + 16, ["ClientSession._kept"]),
+            ((2 * window) + 16, ["ClientSession._kept"]),
             (
                 settings.Bounds.MempoolCommands,
                 ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
@@ -33,7 +35,7 @@ internal static class KnownBounds
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
             (32_768, ["DigestCache._young", "DigestCache._old"]),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
-            (settings.Gateway.MaxConnections + 64, ["ConnectionLimit._slots"]),
+            (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
             // The limit is in bytes, and the queued frames are batches and blocks.
             (settings.Consensus.MaxQueuedBytes / 64, ["PeerSendQueue._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),

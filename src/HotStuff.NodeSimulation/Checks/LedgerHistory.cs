@@ -23,6 +23,15 @@ internal sealed class LedgerHistory(NodeWorld world)
     public static IEnumerable<Posting> PendingReminders(List<Posting> postings) =>
         postings.Where(posting => posting.Kind == Kind.Reminder && !postings.Exists(end => end.Reminder == posting.Id));
 
+    /// <summary>Forgets what a restore has lost. Every later read must see the postings that it has kept.</summary>
+    public void ContinueFrom(List<Posting> kept)
+    {
+        _calls.RemoveAll(call => !kept.Exists(posting => posting.Id == call.Id));
+        _reads.Clear();
+        _seenBy.Clear();
+        _seen = kept.Count;
+    }
+
     public Call Begin(string client, long id, ICommand<Posting> command, bool isKeyed)
     {
         var call = new Call(client, id, command, ++_clock, _seen);
@@ -72,6 +81,12 @@ internal sealed class LedgerHistory(NodeWorld world)
             .Select(call => call.Command).OfType<Issue>().CountBy(issue => issue.Voucher.Code, StringComparer.Ordinal);
         foreach (var (code, _) in codes.Where(code => code.Value > 1))
             world.Fail(Checks.Linearizable, $"the unique index has accepted the code {code} twice");
+        if (postings.Find(posting => posting.Id > 0 && !_calls.Exists(call => call.Id == posting.Id)) is { } stray)
+        {
+            world.Fail(Checks.OneHistory, $"no client of this history has asked for {stray}");
+            return;
+        }
+
         var byId = postings.DistinctBy(posting => posting.Id).ToDictionary(posting => posting.Id);
         foreach (var calls in _calls.GroupBy(call => call.Id))
             Verify([.. calls], byId.GetValueOrDefault(calls.Key), postings);

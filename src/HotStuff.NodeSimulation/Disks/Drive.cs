@@ -24,6 +24,14 @@ internal sealed class Drive(ChainId chain)
     /// <summary>The snapshots that fail their checksums.</summary>
     public HashSet<Digest> DamagedSnapshots { get; } = [];
 
+    /// <summary>The committed blocks that are not pruned, and then the uncommitted ones.</summary>
+    public IEnumerable<Block> StoredBlocks => Enumerable.Range(1, (int)Blocks.CommittedHeight.Number)
+        .Select(height => Blocks.FindCommitted(new Height(height))).OfType<Block>().Concat(Blocks.Uncommitted());
+
+    /// <summary>The size of all blocks, snapshots and databases.</summary>
+    public long Bytes => StoredBlocks.Sum(block => (long)block.Size) + Snapshots.All.Sum(snapshot => snapshot.Manifest.Size)
+        + State.Names.Sum(name => State.OpenToRead(name).Bytes);
+
     public bool IsFull { get; set; }
 
     /// <summary>What the state's databases report as their compaction backlog.</summary>

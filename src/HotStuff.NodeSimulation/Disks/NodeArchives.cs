@@ -3,7 +3,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.NodeSimulation;
 
-/// <summary>The archives of a run's nodes, and their audit. They are real files in a temporary directory, and outlive the drives.</summary>
+/// <summary>The archives of a run's nodes, and their audit. They are in a temporary directory, and outlive the drives.</summary>
 internal sealed class NodeArchives(NodeWorld world) : IDisposable
 {
     // More than the interval of an archiver whose clock is slow.
@@ -11,24 +11,29 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
 
     private readonly string _root = Directory.CreateTempSubdirectory("hotstuff-archives-").FullName;
     private readonly Dictionary<ReplicaId, Archiver> _open = [];
+    private readonly Dictionary<ReplicaId, DriveArchive> _disks = [];
 
     public Archiver Open(SimulatedNode node, IReplicaStore store, KnownEpochs epochs, Action<string> warn) => _open[node.Id] =
-        new Archiver(DirectoryOf(node), world.Genesis, store, epochs, text => warn(WithoutRoot(text))) { FileBytes = 16 * 1024 };
+        new Archiver(DirectoryOf(node), world.Genesis, store, epochs, warn) { FileBytes = 16 * 1024, Disk = DiskOf(node) };
 
-    /// <summary>Closes the file of a process that has died. A power loss leaves junk after its last fsync.</summary>
+    /// <summary>Closes the file of a process that has died.</summary>
     public void Close(SimulatedNode node, bool losesPower)
     {
-        if (!_open.Remove(node.Id, out var archiver))
-            return;
-        archiver.Dispose();
-        if (losesPower && ArchiveFile.In(ArchiveFile.BranchesOf(DirectoryOf(node))[^1]) is [.., { IsOpen: true } file])
-            File.AppendAllBytes(file.Path, new byte[node.Machine.Dice.Below(100)]);
+        if (_open.Remove(node.Id, out var archiver))
+            archiver.Dispose();
+        if (losesPower)
+            DiskOf(node).LosePower(node.Machine.Dice);
     }
+
+    public long BytesOf(SimulatedNode node) =>
+        new DirectoryInfo(DirectoryOf(node)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
 
     /// <summary>Audits each honest node's archive, with the others for its gaps. One must prove all commands so far.</summary>
     public async Task AuditAsync(SimulatedProcess judge)
     {
         var needed = world.Chain.LastCommands.Number;
+        await world.WaitAsync(judge, () => world.IsHealed ? null : "the faults to end");
+        await world.WaitAsync(judge, () => world.Chain.CompareReplicasAsync(judge, new Height(needed)));
         await judge.Delay(ArchivedAfter);
         var genesisFile = Path.Combine(_root, "genesis.json");
         world.Genesis.Save(genesisFile);
@@ -54,7 +59,7 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
-    private string? ProblemOf(Func<string> audit)
+    private static string? ProblemOf(Func<string> audit)
     {
         try
         {
@@ -63,12 +68,14 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
         }
         catch (StoreException problem)
         {
-            return WithoutRoot(problem.Message);
+            return problem.Message;
         }
     }
+
+    private DriveArchive DiskOf(SimulatedNode node) => _disks.GetValueOrDefault(node.Id) ?? (_disks[node.Id] = new(world, node));
 
     private string DirectoryOf(SimulatedNode node) => Directory.CreateDirectory(Path.Combine(_root, $"{node.Id}")).FullName;
 
     // The directory's random name would make the traces of one seed differ.
-    private string WithoutRoot(string text) => text.Replace(_root, "archives", StringComparison.Ordinal);
+    public string WithoutRoot(string text) => text.Replace(_root, "archives", StringComparison.Ordinal);
 }

@@ -20,7 +20,7 @@ internal sealed class PeerTraffic
         if (Rules.Count > 0 && AkkaFrame.TryParse(frame.AsMemory(FrameTap.PrefixSize)) is { Kind: AkkaFrameKind.Message } parsed
             && Encoding.UTF8.GetString(parsed.Manifest.Span) is var manifest and not Manifests.Fragment)
         {
-            var message = new PeerMessageInFlight(stream, to, manifest, frame, parsed.Payload.Length);
+            var message = new PeerMessageInFlight(stream, to, manifest, frame, parsed.Payload);
             if (Rules.Exists(rule => rule(message)))
                 return;
         }
@@ -30,9 +30,13 @@ internal sealed class PeerTraffic
 }
 
 /// <summary>A message that a replica has written. <paramref name="Frame"/> includes its envelope.</summary>
-internal sealed record PeerMessageInFlight(SimulatedStream Stream, Machine To, string Manifest, byte[] Frame, int PayloadBytes)
+internal sealed record PeerMessageInFlight(SimulatedStream Stream, Machine To, string Manifest, byte[] Frame, ReadOnlyMemory<byte> Payload)
 {
     public Machine From => Stream.Owner.Machine;
+
+    public int PayloadBytes => Payload.Length;
+
+    public InboundFrame Received => new(Manifest, Payload);
 
     public void SendAfter(TimeSpan delay) => From.Agenda.Schedule(delay, () => Stream.Send(Frame));
 }

@@ -40,6 +40,14 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
 
     public void Add(Machine machine) => _machines.Add(machine.Address, machine);
 
+    /// <summary>Gives a machine another address. Nothing answers at the old one any more.</summary>
+    public void Move(Machine machine, IPAddress address)
+    {
+        _machines.Remove(machine.Address);
+        machine.Address = address;
+        Add(machine);
+    }
+
     public bool IsCut(Machine from, Machine to) => to.IsOff || (from != to && Cuts.Exists(cuts => cuts(from, to)));
 
     /// <summary>Queues bytes on the sender's uplink, and returns the time until they arrive.</summary>

@@ -26,6 +26,9 @@ internal sealed class SimulatedStream : Stream
     /// <summary>Intercepts what the owner writes, and passes it on with <see cref="Send"/>.</summary>
     public Action<ReadOnlyMemory<byte>>? Tap { get; set; }
 
+    /// <summary>Receives the size of everything that is sent.</summary>
+    public Action<int>? Sent { get; set; }
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -78,6 +81,7 @@ internal sealed class SimulatedStream : Stream
         if (IsBroken)
             return;
         _unread += bytes.Length;
+        Sent?.Invoke(bytes.Length);
         Transmit(bytes);
     }
 

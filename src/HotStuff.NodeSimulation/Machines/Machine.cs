@@ -9,7 +9,7 @@ internal sealed class Machine(string name, IPAddress address, SimulatedNetwork n
 
     public string Name => name;
 
-    public IPAddress Address => address;
+    public IPAddress Address { get; set; } = address;
 
     public SimulatedNetwork Network => network;
 

@@ -33,8 +33,8 @@ internal sealed class HostileObserverNode(NodeWorld world, SimulatedNode node, D
         while (!world.IsServed)
         {
             await process.Delay(dice.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(700)));
-            if (await node.StatusAsync(process) is { HighestCertified: { } certificate } status && node.Node is { } running)
-                _ = node.Process!.Run(async () => Attack(await running.PeersAsync(CancellationToken.None), status, certificate));
+            if (await node.StatusAsync(process) is { HighestCertified: { } certificate } status)
+                node.WithPeers(peers => Attack(peers, status, certificate));
         }
     }
 

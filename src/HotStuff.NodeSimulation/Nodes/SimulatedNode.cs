@@ -2,7 +2,6 @@ using Akka.Event;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Simulation;
-using HotStuff.Storage;
 using HotStuff.Typed;
 
 namespace HotStuff.NodeSimulation;
@@ -44,7 +43,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
 
     public bool HasLeft { get; private set; }
 
-    public NodeSettings Settings { get; } = world.Plan.SettingsOf(firstKeys.Replica);
+    public NodeSettings Settings { get; private set; } = world.Plan.SettingsOf(firstKeys.Replica);
+
+    public ReplicaAddress Address => Operator.AddressOf(Id.Index) with { Host = $"{machine.Address}" };
 
     public void Start()
     {
@@ -97,15 +98,43 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         Restart();
     }
 
+    /// <summary>Restarts the replica at another address, with <c>--moved-to</c>.</summary>
+    public void MoveTo(string host)
+    {
+        world.Note($"{Id} moves to {host}");
+        Crash(RestartDelay, losesPower: false);
+        world.Network.Move(machine, System.Net.IPAddress.Parse(host));
+        Settings = Settings with { MovedTo = host };
+    }
+
+    /// <inheritdoc cref="AskAsync"/>
+    public Task<NodeStatus?> StatusAsync(SimulatedProcess asker) =>
+        AskAsync(asker, async node => (await node.ReportAsync(withDigest: true, CancellationToken.None)).Status);
+
+    /// <inheritdoc cref="AskAsync"/>
+    public Task<PeersSnapshot?> PeersAsync(SimulatedProcess asker) => AskAsync(asker, node => node.PeersAsync(CancellationToken.None));
+
+    /// <summary>Runs an action with the node's links in the node's process, if that is up.</summary>
+    public void WithPeers(Action<PeersSnapshot> act)
+    {
+        if (Process is not { } process)
+            return;
+        world.Launch(process, async () =>
+        {
+            if (await PeersAsync(process) is { } peers)
+                act(peers);
+        });
+    }
+
     /// <summary>Null if the replica is down or does not answer.</summary>
-    public async Task<NodeStatus?> StatusAsync(SimulatedProcess asker)
+    private async Task<T?> AskAsync<T>(SimulatedProcess asker, Func<ReplicaNode, Task<T>> ask)
+        where T : class
     {
         if (Node is not { } node)
             return null;
-        NodeStatus? status = null;
-        var asked = Process!.Run(async () => status = (await node.ReportAsync(withDigest: true, CancellationToken.None)).Status);
-        await Task.WhenAny(asked, asker.Delay(TimeSpan.FromSeconds(1)));
-        return status;
+        T? answer = null;
+        await Task.WhenAny(Process!.Run(async () => answer = await ask(node)), asker.Delay(TimeSpan.FromSeconds(1)));
+        return answer;
     }
 
     private async Task RunAsync(SimulatedProcess process)
@@ -127,8 +156,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         {
             var signer = new KeyRing(Keys, Keys[0], () => Signing) { SignsShare = RequireNoObserver };
             Func<Replica, EffectFilter>? misbehave = Behaviour is null ? null : Misbehave;
+            var genesis = world.Operator.Distributed;
             var node = await ReplicaNode.StartCheckedAsync(
-                environment, _ => { }, Settings, world.Genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
+                environment, _ => { }, Settings, genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
             if (process.IsDead)
                 return;
             Node = node;
@@ -138,7 +168,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
                 world.Launch(process, new NodeWatcher(world, process, node).RunAsync);
             failure = (await node.WhenStopped).Failure;
         }
-        catch (StoreException exception)
+        catch (HotStuffException exception)
         {
             failure = exception.Message;
         }

@@ -18,15 +18,25 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     private Height _lastWrite;
     private long _clock;
 
+    // The height at which the current clients started.
+    private int _start;
+
     public override IStateMachine CreateMachine(int version) => World.Plan.IsPlain ? new PlainStore() : new KeyValueStore();
 
     public override byte[] Garbage(byte[] junk, SimulatedProcess process) => junk.Length == 0 ? [0xee] : KeyValueCommand.Noop(junk);
 
     public override void Start()
     {
+        _history.Clear();
+        _observed.Clear();
+        _watched.Clear();
+        var values = ValuesByHeight();
+        _start = values.Count - 1;
+        foreach (var (key, value) in Keys.Zip(values[^1]).Where(entry => entry.Second is not null))
+            End(Begin(KeyValueCommand.Put(Bytes(key), Bytes(value!))), new[] { (byte)KeyValueStatus.Ok });
         base.Start();
         var watcher = NewClient("watcher");
-        _watch = new KeyValueWatch(watcher.Raw, Bytes("key-"), Height.Genesis);
+        _watch = new KeyValueWatch(watcher.Raw, Bytes("key-"), new Height(_start));
         World.Launch(watcher.Process, () => WatchAsync(watcher));
     }
 
@@ -106,6 +116,9 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
                 break;
         }
     }
+
+    protected override Task WriteAsync(SimulatedClient client) =>
+        SubmitAsync(client, KeyValueCommand.Increment(Bytes(client.Dice.Pick(Keys)), 1));
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
@@ -256,9 +269,9 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
     {
         if (_watched.Zip(_watched.Skip(1)).FirstOrDefault(pair => !pair.Second.Place.IsAfter(pair.First.Place)) is (not null, var repeated))
             World.Fail(Checks.ChangesInOrder, $"the watcher got the change at {repeated.Place} out of order");
-        var state = new string?[Keys.Length];
+        var state = values[_start].ToArray();
         var changes = _watched.ToLookup(change => change.Place.Height);
-        for (var height = 1; height < (_watched.LastOrDefault()?.Place.Height ?? 0); height++)
+        for (var height = _start + 1; height < (_watched.LastOrDefault()?.Place.Height ?? 0); height++)
         {
             foreach (var change in changes[height])
                 state[Array.IndexOf(Keys, Text(change.Key))] = change.Value is null ? null : Text(change.Value);

@@ -35,6 +35,10 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 
     public override void Start()
     {
+        _history.ContinueFrom(ReadPostings());
+        _followed.Clear();
+        _keyed.Clear();
+        _version = null;
         base.Start();
         var subscriber = NewClient("subscriber");
         World.Launch(subscriber.Process, () => FollowAsync(subscriber));
@@ -113,6 +117,9 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
                 return SendAsync(client, id, NewDeposit(id, dice));
         }
     }
+
+    protected override Task WriteAsync(SimulatedClient client) =>
+        SendAsync(client, ++_lastId, new Deposit(_lastId, client.Dice.Below(Accounts), Amount: 1, Note: ""));
 
     private static Deposit NewDeposit(long id, Dice dice) =>
         new(id, dice.Below(Accounts), dice.Between(-40, 60), new string(dice.Pick(['x', 'é', '"']), dice.Pick([0, 0, 10, 600])));
@@ -235,7 +242,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
                         World.Fail(Checks.ChangesInOrder, $"the subscriber got change {change.Number} after change {position.Number}");
                     position = change.Position;
                     Take(change);
-                    if (subscriber.Dice.Chance(50))
+                    if (subscriber.Dice.Chance(50) && !World.IsHealed)
                         await subscriber.Process.Delay(World.Plan.Think);
                     if (subscriber.Dice.Chance(50))
                         break;

@@ -19,6 +19,9 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     private readonly int _version = service.NewMachine().LatestVersion;
     private SimulatedClient _auditor = null!;
 
+    // The user's invariant may count the commands that were acknowledged.
+    public override bool CanResume => false;
+
     public override IStateMachine CreateMachine(int version)
     {
         var machine = service.NewMachine();

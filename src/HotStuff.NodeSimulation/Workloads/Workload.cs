@@ -10,14 +10,25 @@ internal abstract class Workload(NodeWorld world)
     private const int AnswersAfterFaults = 2;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(3);
+
+    // Incremental snapshots are paced by time, so a faster writer would need more blocks for each checkpoint.
+    private static readonly TimeSpan WritePause = TimeSpan.FromMilliseconds(110);
+
+    // Other faults may leave too few replicas for a quorum, so extra work also ends with time.
+    private static readonly TimeSpan MaxWork = TimeSpan.FromSeconds(8);
 
     private readonly List<SimulatedProcess> _processes = [];
+    private SimulatedClient? _writer;
 
     /// <summary>The processes of the clients.</summary>
     public IReadOnlyList<SimulatedProcess> Processes => _processes;
 
     /// <summary>The version of the rules in the next release of the program.</summary>
     public virtual int LatestVersion => 1;
+
+    /// <summary>Whether the checks can continue after acknowledged commands were lost. If not, a disaster comes last.</summary>
+    public virtual bool CanResume => true;
 
     protected NodeWorld World => world;
 
@@ -39,6 +50,7 @@ internal abstract class Workload(NodeWorld world)
     /// <summary>A command for a hostile client, which must not change what honest clients see.</summary>
     public virtual byte[] Garbage(byte[] junk, SimulatedProcess process) => [0xee, .. junk];
 
+    /// <summary>Starts the clients, also after <see cref="Interrupt"/>. They expect the state that the chain has now.</summary>
     public virtual void Start()
     {
         for (var number = 0; number < world.Plan.Clients; number++)
@@ -51,13 +63,36 @@ internal abstract class Workload(NodeWorld world)
             new Tenant(world, this).Start();
     }
 
+    /// <summary>Kills the clients in the middle of their requests, and checks what they have seen, before that history is lost.</summary>
+    public void Interrupt()
+    {
+        _processes.ForEach(process => process.Kill());
+        _writer = null;
+        Verify();
+    }
+
+    /// <summary>Adds a client that writes steadily until the chain has grown by that many blocks.</summary>
+    public async Task WorkAsync(SimulatedProcess waiter, int blocks)
+    {
+        var height = world.Chain.Height.Number + blocks;
+        var (writer, end, isOver) = (_writer ??= NewClient("writer"), world.Agenda.Now + MaxWork, false);
+        world.Await("the writer to be served", writer.Process, async () =>
+        {
+            for (; !isOver; await writer.Process.Delay(WritePause))
+                await TryAsync(() => WriteAsync(writer));
+        });
+        while (world.Chain.Height.Number < height && world.Agenda.Now < end)
+            await waiter.Delay(Pause / 2);
+        isOver = true;
+    }
+
     /// <summary>Sends the last requests, once all clients have finished.</summary>
     public abstract Task FinishAsync(SimulatedProcess judge);
 
     /// <summary>What is still missing after <see cref="FinishAsync"/>; null if nothing.</summary>
     public virtual string? WhyUnfinished() => null;
 
-    /// <summary>Checks what the clients have seen, at the end of the run.</summary>
+    /// <summary>Checks what the clients have seen, at the end of a history.</summary>
     public virtual void Verify()
     {
     }
@@ -68,6 +103,9 @@ internal abstract class Workload(NodeWorld world)
     /// <summary>Sends one request, or several concurrent ones, and records the outcome.</summary>
     /// <exception cref="HotStuffClientException">A request has failed.</exception>
     protected abstract Task RequestAsync(SimulatedClient client);
+
+    /// <summary>Like <see cref="RequestAsync"/>, with a command that changes the state.</summary>
+    protected virtual Task WriteAsync(SimulatedClient client) => RequestAsync(client);
 
     public SimulatedClient NewClient(string name, Func<SimulatedProcess, ClientCredentials?>? grant = null)
     {
@@ -106,14 +144,14 @@ internal abstract class Workload(NodeWorld world)
     {
         for (var answered = 0; answered < AnswersAfterFaults;)
         {
-            var think = world.IsHealed ? Pause : world.Plan.Think;
+            var think = world.IsSettled ? Pause : world.IsHealed ? LongPause : world.Plan.Think;
             await client.Process.Delay(client.Dice.Between(TimeSpan.Zero, think));
-            var wasHealed = world.IsHealed;
+            var wasSettled = world.IsSettled;
             try
             {
                 await RequestAsync(client);
                 world.Count("requests");
-                answered += wasHealed ? 1 : 0;
+                answered += wasSettled ? 1 : 0;
             }
             catch (HotStuffClientException failure)
             {

@@ -32,10 +32,10 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
 
     private Height Later => new(world.Chain.Height.Number + 100_000);
 
-    public static void Start(NodeWorld world, Dice dice)
+    public static void Start(NodeWorld world, Dice dice, string? tacticName = null)
     {
         var process = world.NewProcess("attacker");
-        var tactic = dice.Pick(Tactics);
+        var tactic = tacticName is null ? dice.Pick(Tactics) : Tactics.Single(known => known.Name == tacticName);
         foreach (var target in dice.Some(dice.Between(1, Math.Min(2, world.Plan.Replicas)), world.Plan.Replicas))
         {
             world.Note($"a client attacks r{target}: it {tactic.Name}");
@@ -103,7 +103,7 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
 
     private async Task OpenSessionAsync()
     {
-        _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32));
+        _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32), world.Operator.Current.Limits.History);
         _sequence = 1;
         var statement = ConnectionStatements.OpenSession(Chain, replica, _session.Client, _nonce);
         await SendAsync(FrameType.OpenSession, new OpenSession
@@ -191,9 +191,13 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
         return SubmitAsync(_sequence - commands, Later, Commands(commands, bytes));
     }
 
-    private ValueTask SubmitAsync(long first, Height validUntil, ReadOnlyMemory<byte>[] commands) => SendAsync(
-        FrameType.Submit,
-        new Submit { Segment = ByteString.CopyFrom(CommandSegment.Create(Chain, _session, first, validUntil, commands).Encoded.Span) });
+    private ValueTask SubmitAsync(long first, Height validUntil, ReadOnlyMemory<byte>[] commands)
+    {
+        var batch = CommandSegment.Create(Chain, _session, first, validUntil, commands);
+        if (world.Plan.HasAuthorities && world.Nodes[replica.Index].Process is { } gateway)
+            world.Chain.Strangers.Sent(batch, gateway);
+        return SendAsync(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(batch.Encoded.Span) });
+    }
 
     private ValueTask SendAsync(FrameType type, IMessage message)
     {

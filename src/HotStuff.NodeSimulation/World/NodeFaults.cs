@@ -10,6 +10,8 @@ namespace HotStuff.NodeSimulation;
 internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 {
     public const string Disaster = "disaster";
+    public const string LifeCycle = "lifecycle";
+    public const string Member = "member";
     public const string Clock = "clock";
     public const string Absence = "absence";
 
@@ -39,12 +41,14 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("clients", Timing.Once, one => one.Attack()),
         ("readers", Timing.Repeated, one => one.StallReader()),
         ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
-        ("upgrade", Timing.Once, one => one.Upgrade()),
-        ("salvage", Timing.Once, one => one.Salvage()),
+        ("upgrade", Timing.Once, one => one.Events.Enqueue(LifeEvent.Upgrade)),
+        ("salvage", Timing.Once, one => one.Events.Enqueue(LifeEvent.Salvage)),
         ("backup", Timing.Once, one => one.BackUp()),
-        (Disaster, Timing.Once, _ => { }),
-        ("observers", Timing.Once, one => one.AddObservers()),
+        (Disaster, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Disaster])),
+        ("observers", Timing.Once, one => one.Events.Enqueue(LifeEvent.Observers)),
         ("stale", Timing.Always, one => one.ConfirmStale()),
+        (LifeCycle, Timing.Once, one => one.RunLifeCycle()),
+        (Member, Timing.Always, one => one.TurnHostile()),
     ];
 
     private static readonly FrozenSet<string> SyncResponses =
@@ -64,6 +68,8 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     private SimulatedNode Victim => field ??= world.Nodes[_dice.Pick(world.Plan.Victims)];
 
     private IEnumerable<SimulatedNode> Victims => world.Plan.Victims.Select(index => world.Nodes[index]);
+
+    private LifeCycle Events => new(world, fault, _dice);
 
     private bool ToleratesVictim => world.Plan.Victims.Length > 0;
 
@@ -277,10 +283,13 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     {
         if (!ToleratesVictim)
             return;
-        var isEmpty = _dice.Chance(500);
+        var (isEmpty, history) = (_dice.Chance(500), world.Chain.History);
         var backup = isEmpty ? new Drive(world.Genesis.ChainId) : Victim.Drive.BackUp();
         world.Agenda.Schedule(fault.Duration * 0.8, () =>
         {
+            // An honest owner does not bring back a disk from before a disaster.
+            if (!world.Chain.IsIn(history))
+                return;
             Victim.Crash(fault.Duration * 0.2, losesPower: false);
             world.Note($"{Victim.Id} gets {(isEmpty ? "an empty disk" : "its backup")}");
             Victim.Drive = backup;
@@ -426,15 +435,16 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         Begin($"{client.Machine.Name} is frozen, and reads nothing", () => { });
     }
 
-    private void Reconfigure() => world.Operator.Reconfigure(_dice);
+    private void Reconfigure() => Events.Enqueue(
+        _dice.Pick([LifeEvent.Protocol, LifeEvent.Limits, LifeEvent.KeyRotation, LifeEvent.Admission, LifeEvent.Replacement]));
 
-    private void AddObservers() => new ObserverNodeFaults(world, fault, _dice).Inject();
+    private void RunLifeCycle() => Events.EnqueueWithWork(world.Plan.Events);
 
-    private void Upgrade()
+    private void TurnHostile()
     {
-        if (world.Workload.LatestVersion > 1)
-            world.Operator.Upgrade(_dice);
+        if (!ToleratesByzantine)
+            return;
+        world.Member = new HostileMember(world, Victim, _dice);
+        world.Member.Start(draftsAfter: fault.From);
     }
-
-    private void Salvage() => world.Operator.Salvage();
 }

@@ -9,6 +9,8 @@ internal sealed record PlannedFault(string Kind, TimeSpan From, TimeSpan Duratio
 /// <summary>The chain, settings, network and faults that a seed chooses. Limits are small, so that a short run reaches them.</summary>
 internal sealed record NodePlan
 {
+    public const int MinSnapshotBlocks = 16;
+
     private static readonly NodeSettings Defaults = NodeSettings.From(NodeConfiguration.Reference);
 
     public required string Protocol { get; init; }
@@ -61,11 +63,21 @@ internal sealed record NodePlan
 
     public required IReadOnlyList<PlannedFault> Faults { get; init; }
 
+    /// <summary>The events of the fault <c>lifecycle</c>, in order.</summary>
+    public required IReadOnlyList<LifeEvent> Events { get; init; }
+
+    /// <summary>The blocks between the backup and the loss of a disaster.</summary>
+    public required int LostBlocks { get; init; }
+
+    /// <summary>The tactics of the fault <c>member</c>.</summary>
+    public required Tactics Tactics { get; init; }
+
     private string MachineName =>
         IsTyped ? $"typed format {Limits.TypedFormat}" : IsPlain ? "plain" : IsEventStore ? "event store" : "key-value store";
 
     public static NodePlan Draw(Dice dice, NodeSpec spec)
     {
+        var replicas = spec.Replicas ?? (dice.Chance(30) ? 7 : 4);
         var isTyped = spec.Service is not null || dice.Chance(650);
         var isSigned = isTyped || dice.Chance(850);
         var healed = TimeSpan.FromSeconds(dice.Chance(100) ? dice.Between(15, 45) : dice.Between(2, 6));
@@ -77,17 +89,19 @@ internal sealed record NodePlan
             BatchDigests = isSigned && dice.Chance(850),
             TypedFormat = !isTyped ? 1 : spec.Service?.TypedFormat ?? (dice.Chance(750) ? 2 : 1),
             // Without a snapshot, an absent replica must fetch all the blocks that it has missed.
-            SnapshotBlocks = faults.Exists(fault => fault.Kind == NodeFaults.Absence) ? 1000 : dice.Pick([16, 16, 24, 64]),
+            SnapshotBlocks = faults.Exists(fault => fault.Kind == NodeFaults.Absence) ? 1000
+                : faults.Exists(NeedsPruning) ? MinSnapshotBlocks
+                : dice.Pick([16, 16, 24, 64]),
             MaxSessions = dice.Pick([24, 64]),
         };
         // A user's commands and results have the sizes that the default limits allow.
         if (spec.Service is null)
             limits = limits with { MaxBlockBytes = dice.Pick([8192, 65536]), MaxCommandBytes = 4096, ClientWindow = dice.Pick([16, 256]) };
-        var protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, spec.Replicas))]);
+        var protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, replicas))]);
         return new NodePlan
         {
             Protocol = protocol,
-            Replicas = spec.Replicas,
+            Replicas = replicas,
             Limits = limits with { PagedCheckpoints = isSigned && !isPlain && dice.Chance(500) },
             IsTyped = isTyped,
             IsPlain = isPlain,
@@ -100,12 +114,15 @@ internal sealed record NodePlan
             Window = dice.Pick([4096, 65536, 1 << 20]),
             Clients = dice.Between(2, 3),
             Think = healed / dice.Pick([3, 5, 8]),
-            Victims = [.. dice.Some(Committee.Of(protocol, spec.Replicas).MaxFaulty, spec.Replicas)],
+            Victims = [.. dice.Some(Committee.Of(protocol, replicas).MaxFaulty, replicas)],
             IsWatched = dice.Chance(200),
             IsEventStore = !isTyped && !isPlain && isSigned && dice.Chance(250),
             HasArchives = spec.Service is null && dice.Chance(60),
             Healed = healed,
             Faults = faults,
+            Events = [.. Enumerable.Range(0, dice.Between(2, 4)).Select(_ => dice.Pick(Enum.GetValues<LifeEvent>()))],
+            LostBlocks = dice.Pick([4, 4, 20, 64]),
+            Tactics = (Tactics)dice.Between(1, (int)Tactics.All),
         };
     }
 
@@ -115,6 +132,7 @@ internal sealed record NodePlan
         State = new StateSettings(IsOnDisk: ((OnDisk >> (replica.Index % 32)) & 1) != 0) { BatchCommands = 100 },
         SpreadAbove = SpreadAbove,
         Tls = TlsMode.Off,
+        Consensus = Defaults.Consensus with { MaxConnections = 48 + (4 * Replicas) },
         Ops = Defaults.Ops with { Enabled = false },
         Bounds = Defaults.Bounds with { MempoolCommands = 2000 },
         Gateway = Defaults.Gateway with { MaxConnections = 24, MaxPendingCommands = 400 },
@@ -128,6 +146,8 @@ internal sealed record NodePlan
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
         + $"{Latency.TotalMicroseconds} us one way, faults end at {Healed.TotalSeconds} s";
 
+    private static bool NeedsPruning(PlannedFault fault) => fault.Kind is NodeFaults.LifeCycle or NodeFaults.Disaster;
+
     private static bool Fits(string protocol, int replicas) =>
         Configuration.GenesisRules.AllowedInsteadOf(protocol, replicas) is null;
 
@@ -140,11 +160,21 @@ internal sealed record NodePlan
             // An absence takes as long as ten other seeds.
             if (kind == NodeFaults.Absence && kinds.Length > 1 && dice.Chance(900))
                 continue;
+            // These take as long as two or three.
+            if (kind is NodeFaults.LifeCycle or NodeFaults.Disaster && kinds.Length > 2 && dice.Chance(400))
+                continue;
             for (var times = NodeFaults.MayRepeat(kind) ? dice.Between(1, 3) : 1; times > 0; times--)
             {
                 var from = dice.Between(TimeSpan.Zero, healed * 0.9);
                 faults.Add(new PlannedFault(kind, from, dice.Between(TimeSpan.Zero, healed - from), dice.Next()));
             }
+        }
+
+        // A hostile member has most of its chances when the chain changes.
+        if (faults.Find(NeedsPruning) is { } change && kinds.Contains(NodeFaults.Member, StringComparer.Ordinal)
+            && !faults.Exists(fault => fault.Kind == NodeFaults.Member) && dice.Chance(500))
+        {
+            faults.Add(change with { Kind = NodeFaults.Member, Seed = dice.Next() });
         }
 
         return faults;

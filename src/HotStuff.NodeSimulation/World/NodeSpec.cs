@@ -6,7 +6,8 @@ internal sealed record NodeSpec
     /// <summary>The protocol variant; null lets the seed choose.</summary>
     public string? Protocol { get; init; }
 
-    public int Replicas { get; init; } = 4;
+    /// <summary>The number of founders; null lets the seed choose four or, less often, seven.</summary>
+    public int? Replicas { get; init; } = 4;
 
     /// <summary>The kinds of faults that a seed may choose from.</summary>
     public IReadOnlyCollection<string> Faults { get; init; } = NodeFaults.Names;
@@ -16,6 +17,12 @@ internal sealed record NodeSpec
 
     /// <summary>A user's service; null lets the seed choose the built-in ledger, the key-value store or the event store.</summary>
     public UserService? Service { get; init; }
+
+    /// <summary>For a scenario: fixes the parts of the plan that its situation needs.</summary>
+    public Func<NodePlan, NodePlan> Adjust { get; init; } = plan => plan;
+
+    /// <summary>For a scenario: steps that run beside the clients, and must finish.</summary>
+    public Func<NodeWorld, Task>? Script { get; init; }
 }
 
 /// <summary>The outcome of one seed.</summary>
@@ -43,6 +50,7 @@ internal sealed record NodeViolation(string Check, string What, TimeSpan At, Exc
 internal static class Checks
 {
     public const string OneChain = nameof(OneChain);
+    public const string OneHistory = nameof(OneHistory);
     public const string EqualStates = nameof(EqualStates);
     public const string NoFalseEvidence = nameof(NoFalseEvidence);
     public const string NeverStops = nameof(NeverStops);

@@ -17,10 +17,11 @@ internal sealed class NodeWorld
 
     private readonly List<string> _trace = [];
     private readonly List<SimulatedNode> _nodes = [];
-    private readonly List<(string What, Task Done)> _awaited = [];
+    private readonly List<(string What, SimulatedProcess Process, Task Done)> _awaited = [];
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
     private readonly Dice _dice;
-    private readonly TimeSpan _recoveryBound;
+    private readonly NodeSpec _spec;
+    private readonly ByteTotals _totals;
     private TimeSpan _deadline;
     private NodeViolation? _violation;
     private string _waitingFor = "the faults to end";
@@ -29,10 +30,11 @@ internal sealed class NodeWorld
     private NodeWorld(long seed, NodeSpec spec, bool isTraced)
     {
         _dice = new Dice((ulong)seed);
-        _recoveryBound = spec.RecoveryBound;
+        _spec = spec;
+        _totals = new ByteTotals(this);
         IsTraced = isTraced;
-        Plan = NodePlan.Draw(_dice.Fork(), spec);
-        _deadline = Plan.Healed + _recoveryBound;
+        Plan = spec.Adjust(NodePlan.Draw(_dice.Fork(), spec));
+        ExtendDeadline();
         Network = new SimulatedNetwork(Agenda, Plan, _dice.Fork());
         Operator = new Operator(this, NewProcess("operator"));
         Chain = new CommittedChain(this);
@@ -59,6 +61,8 @@ internal sealed class NodeWorld
 
     public NodeArchives? Archives { get; }
 
+    public HostileMember? Member { get; set; }
+
     public Genesis Genesis => Operator.Genesis;
 
     public IReadOnlyList<SimulatedNode> Nodes => _nodes;
@@ -66,6 +70,9 @@ internal sealed class NodeWorld
     public bool IsTraced { get; }
 
     public bool IsHealed => Agenda.Now >= Plan.Healed;
+
+    /// <summary>Whether the faults have ended, and the owners have nothing left to change.</summary>
+    public bool IsSettled => IsHealed && !Operator.IsBusy;
 
     /// <summary>Whether the clients have finished. Hostile ones stop then, so that the replicas can converge.</summary>
     public bool IsServed { get; private set; }
@@ -94,23 +101,40 @@ internal sealed class NodeWorld
         var drifts = Plan.Faults.Any(fault => fault.Kind == NodeFaults.Clock);
         var address = IPAddress.Parse(Operator.AddressOf(keys.Replica.Index).Host);
         var machine = NewMachine($"{keys.Replica}", address, drifts ? _dice.Between(700, 1400) / 1000.0 : 1);
-        var node = new SimulatedNode(this, machine, keys) { Joins = joins };
+        var node = new SimulatedNode(this, machine, keys) { Joins = joins, Version = _nodes.Max(other => (int?)other.Version) ?? 1 };
         _nodes.Add(node);
         return node;
     }
 
     /// <summary>The options of a client in that process, with a grant if the chain needs one.</summary>
     public ClientOptions OptionsOf(SimulatedProcess process) =>
-        new ClientOptions { Genesis = Genesis, Tls = TlsMode.Off, Credentials = Operator.Grant(process) }.On(process);
+        new ClientOptions { Genesis = Operator.Distributed, Tls = TlsMode.Off, Credentials = Operator.Grant(process) }.On(process);
 
     /// <summary>Starts an async method in a process. An exception from it fails the run.</summary>
     public void Launch(SimulatedProcess process, Func<Task> work) => _ = Watch(process, work);
 
-    /// <summary>Like <see cref="Launch"/>, for work that must finish after the faults have ended.</summary>
-    public void Await(string what, SimulatedProcess process, Func<Task> work) => _awaited.Add((what, Watch(process, work)));
+    /// <summary>Like <see cref="Launch"/>, for work that must finish after the faults have ended, unless its process dies.</summary>
+    public void Await(string what, SimulatedProcess process, Func<Task> work) => _awaited.Add((what, process, Watch(process, work)));
+
+    /// <summary>Grants the full time for recovery again, after a step of the owners that disturbs the chain.</summary>
+    public void ExtendDeadline() => _deadline = (IsHealed ? Agenda.Now : Plan.Healed) + _spec.RecoveryBound;
+
+    /// <summary>Polls until the function returns null instead of what is missing.</summary>
+    public async Task WaitAsync(SimulatedProcess process, Func<Task<string?>> missing)
+    {
+        for (string? noted = null; await missing() is { } what; noted = _waitingFor = what)
+        {
+            if (IsTraced && what != noted)
+                Note($"{process.Machine.Name} waits for {what}");
+            await process.Delay(Poll);
+        }
+    }
+
+    public Task WaitAsync(SimulatedProcess process, Func<string?> missing) => WaitAsync(process, () => Task.FromResult(missing()));
 
     public void Note(string text)
     {
+        text = Archives?.WithoutRoot(text) ?? text;
         if (_violation is null)
             _trace.Add(string.Create(CultureInfo.InvariantCulture, $"{Agenda.Now.TotalSeconds,10:0.000000} {text}"));
     }
@@ -121,7 +145,7 @@ internal sealed class NodeWorld
     public void Fail(string check, string what, Exception? cause = null)
     {
         Note($"{check} is violated: {what}");
-        _violation ??= new NodeViolation(check, what, Agenda.Now, cause);
+        _violation ??= new NodeViolation(check, Archives?.WithoutRoot(what) ?? what, Agenda.Now, cause);
     }
 
     private Task Watch(SimulatedProcess process, Func<Task> work) => process.Run(async () =>
@@ -143,11 +167,15 @@ internal sealed class NodeWorld
         {
             if (port == Operator.AddressOf(0).Ports.Consensus)
                 PeerTraffic.Watch(near, far.Owner.Machine);
+            if (port != Operator.AddressOf(0).Ports.Client)
+                _totals.Watch(near, far.Owner.Machine);
         };
         Operator.Found();
         NodeFaults.Prepare(this);
         _nodes.ForEach(node => node.Start());
         Workload.Start();
+        if (_spec.Script is { } script)
+            Await("the script", NewProcess("script"), () => script(this));
         var judge = NewProcess("judge");
         var judged = Watch(judge, () => JudgeAsync(judge));
         while (_violation is null && !judged.IsCompleted)
@@ -176,44 +204,57 @@ internal sealed class NodeWorld
         CheckBounds(judge.Machine.Dice.Pick(_nodes));
         await judge.Delay(Plan.Healed - Agenda.Now);
         Note("the faults have ended");
-        await WaitAsync(judge, () => Task.FromResult(_awaited.Find(work => !work.Done.IsCompleted).What)!);
+        await WaitAsync(judge, () => _awaited
+            .Where(work => !work.Done.IsCompleted && !work.Process.IsDead)
+            .OrderBy(work => work.Process != Operator.Process) // The clients wait for the owners.
+            .FirstOrDefault().What);
+        await WaitAsync(judge, () => FindMissingLinkAsync(judge));
         CheckBounds(judge.Machine.Dice.Pick(_nodes));
         IsServed = true;
         _waitingFor = "the last requests";
         await Workload.FinishAsync(judge);
-        await WaitAsync(judge, () => Task.FromResult(Workload.WhyUnfinished()));
-        await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge));
+        await WaitAsync(judge, Workload.WhyUnfinished);
+        await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge, Chain.LastCommands));
+        Chain.VerifyLostCommands();
+        _totals.CheckTrafficAndDisks();
         Workload.Verify();
         if (Plan.IsWatched && !Operator.Epochs.Any(epoch => epoch.Limits.PagedCheckpoints))
             Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
-        await AuditAsync(judge);
-        if (Plan.Faults.Any(fault => fault.Kind == NodeFaults.Disaster))
+        if (Archives is not null)
+            await Archives.AuditAsync(judge);
+        if (!Workload.CanResume && Plan.Faults.Any(fault => fault.Kind == NodeFaults.Disaster))
         {
             _waitingFor = "the chain to be restored";
-            _deadline = Agenda.Now + _recoveryBound;
-            await new Disaster(this).RunAsync(missing => WaitAsync(judge, missing));
-            await AuditAsync(judge);
+            ExtendDeadline();
+            await new Disaster(this).RunAsync();
+            await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge, Chain.LastCommands));
         }
 
         Count("blocks", Chain.Height.Number);
         Count("epochs", Operator.Epochs.Count - 1);
     }
 
-    private Task AuditAsync(SimulatedProcess judge) => Archives?.AuditAsync(judge) ?? Task.CompletedTask;
+    /// <summary>A Byzantine replica that happens to vote would otherwise hide that it has separated two honest ones.</summary>
+    private async Task<string?> FindMissingLinkAsync(SimulatedProcess judge)
+    {
+        var honest = Operator.Validators.Where(node => !node.IsByzantine).ToList();
+        foreach (var node in honest)
+        {
+            var peers = await node.PeersAsync(judge);
+            if (honest.Find(other => other != node && peers?.Find(other.Id) is not { Proven: true, IsDisconnected: false }) is { } missing)
+                return $"a link from {node.Id} to {missing.Id}";
+        }
+
+        return null;
+    }
 
     private void CheckBounds(SimulatedNode node)
     {
-        if (node is { IsByzantine: false, Node: { } running } && BoundsCheck.FindExcess(running, node.Settings) is { } excess)
+        if (node is not { IsByzantine: false, Node: { } running })
+            return;
+        var check = new BoundsCheck();
+        if (check.FindExcess(running, KnownBounds.Of(node.Settings, Operator.Epochs)) is { } excess)
             Fail(Checks.Bounded, $"on {node.Id}, {excess}");
-    }
-
-    /// <summary>Polls until the function returns null instead of what is missing.</summary>
-    private async Task WaitAsync(SimulatedProcess judge, Func<Task<string?>> missing)
-    {
-        while (await missing() is { } what)
-        {
-            _waitingFor = what;
-            await judge.Delay(Poll);
-        }
+        _totals.CheckMemory(node, check.Bytes);
     }
 }

@@ -14,10 +14,15 @@ internal sealed class BackupOperator(NodeWorld world)
     /// <summary>Takes a backup while other faults continue, and then replaces a replica's disk with it, if one is given.</summary>
     public void Seed(SimulatedNode? victim, TimeSpan after) => world.Await("a backup", Process, async () =>
     {
+        var history = world.Chain.History;
         var backup = await TakeAsync();
         await Process.Delay(after);
-        if (victim is null || world.IsHealed || RestoreChecks.WhyNotRunning(backup, await AskStatusAsync()) is not null)
+        if (victim is null || world.IsHealed || RestoreChecks.WhyNotRunning(backup, await AskStatusAsync()) is not null
+            || !world.Chain.IsIn(history))
+        {
             return;
+        }
+
         victim.Crash(Pause, losesPower: false);
         Restore(victim, backup, chainLostAt: null);
     });
@@ -27,8 +32,8 @@ internal sealed class BackupOperator(NodeWorld world)
     {
         while (true)
         {
-            var (committed, file) = (world.Chain.Height, new MemoryStream());
-            var reader = world.Nodes.Last(node => world.Operator.Epochs[^1].Committee.Contains(node.Id));
+            var (history, committed, file) = (world.Chain.History, world.Chain.Height, new MemoryStream());
+            var reader = world.Nodes.Last(node => world.Operator.Current.Committee.Contains(node.Id));
             try
             {
                 await new BackupWriter(world.OptionsOf(Process), BackupKey.Of(reader.Keys[^1]), file).WriteAsync(CancellationToken.None);
@@ -43,7 +48,8 @@ internal sealed class BackupOperator(NodeWorld world)
             var backup = new Backup(file, "the backup", world.Genesis);
             world.Note($"a backup has height {backup.Committed.Height.Number}, and {backup.ReadState().Count()} records of state");
             world.Count("backups");
-            Check(backup, committed);
+            if (world.Chain.IsIn(history))
+                Check(backup, committed);
             return backup;
         }
     }

@@ -18,23 +18,15 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
 
     private EpochConfiguration Current => world.Operator.Current;
 
-    public void Inject()
+    public async Task AddAsync()
     {
         world.PeerTraffic.Rules.Add(RequireNoFetchFromObserver);
-        world.Operator.Enqueue("the observers' epoch", AddAsync);
-        // The queue keeps the order, and other reconfigurations may come in between.
-        world.Agenda.Schedule(fault.Duration, () => world.Operator.Enqueue("a promotion or removal of an observer", ChangeOneAsync));
-    }
-
-    private async Task AddAsync()
-    {
         // More than f observers could satisfy an f+1 rule on their own.
         var keys = Enumerable.Range(world.Nodes.Count, dice.Between(1, 3)).Select(i => world.Operator.NewKeys(new ReplicaId(i))).ToList();
         var draft = NextEpoch.DraftWithObservers(Current, keys.Select(Operator.Describe));
         foreach (var own in keys)
         {
             var node = world.AddNode(own, draft);
-            node.Version = world.Nodes.Max(other => other.Version);
             _observers.Add(node);
             world.Count("observers added");
             if (dice.Chance(300))
@@ -47,6 +39,13 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
             node.Start();
             Afflict(node);
         }
+
+        // Other events may come in between.
+        world.Await("the observers to run", _process, async () =>
+        {
+            await _process.Delay(fault.Duration / 2);
+            world.Operator.Enqueue("a promotion or removal of an observer", ChangeOneAsync);
+        });
     }
 
     private void Afflict(SimulatedNode node)
@@ -99,14 +98,15 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
     /// <summary>A removed observer keeps running. Once all replicas are in the epoch without it, it must get no more blocks.</summary>
     private async Task RequireCutOffAsync(SimulatedNode removed, Epoch since)
     {
+        var history = world.Chain.History;
         while (world.Nodes.Except(_observers).Any(node => !node.HasLeft && !(node.Node?.Configuration.Epoch >= since)))
             await _process.Delay(Pause);
         await _process.Delay(Pause);
         var last = world.Chain.Height.Number + BlocksInFlight;
         // A disaster may follow, in which every node is restored from a backup.
-        for (; !world.IsServed; await _process.Delay(Pause))
+        for (; world.Chain.IsIn(history); await _process.Delay(Pause))
         {
-            if ((await removed.StatusAsync(_process))?.Committed.Number > last && !world.IsServed)
+            if ((await removed.StatusAsync(_process))?.Committed.Number > last && world.Chain.IsIn(history))
                 world.Fail(Checks.OnlyObserves, $"the removed observer {removed.Id} still gets blocks");
         }
     }

@@ -1,0 +1,41 @@
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// Compares the total traffic, memory and disk of an honest node with the work that the chain has done. Many queues or peers that are each
+/// within their bound show only in such a total. The factors leave about three times the room that the seeds need.
+/// </summary>
+internal sealed class ByteTotals(NodeWorld world)
+{
+    private const long KiB = 1024;
+
+    private readonly Dictionary<(Machine From, Machine To), long> _sent = [];
+
+    /// <summary>Counts what is sent over a connection to a consensus port.</summary>
+    public void Watch(SimulatedStream stream, Machine to) => stream.Sent = bytes =>
+        _sent[(stream.Owner.Machine, to)] = _sent.GetValueOrDefault((stream.Owner.Machine, to)) + bytes;
+
+    public void CheckMemory(SimulatedNode node, long bytes) =>
+        Require(node, "holds in memory", bytes, (2048 * KiB) + (world.Nodes.Count * 256 * KiB) + (4 * world.Chain.Bytes));
+
+    public void CheckTrafficAndDisks()
+    {
+        var perPeer = (64 * KiB) + (4 * world.Chain.Bytes) + (long)(world.Agenda.Now.TotalSeconds * 8 * KiB);
+        foreach (var node in world.Nodes.Where(node => !node.IsByzantine))
+        {
+            // A Byzantine peer may ask for the same blocks again and again, at the rate that the block server allows.
+            var sent = _sent.Where(link => link.Key.From == node.Machine)
+                .Where(link => !world.Nodes.Any(peer => peer.IsByzantine && peer.Machine == link.Key.To))
+                .ToLookup(link => world.Nodes.Any(peer => peer.Machine == link.Key.To), link => link.Value);
+            Require(node, "has sent to its peers", sent[true].Sum(), world.Nodes.Count * perPeer);
+            // A hostile member counts as one replica, however many it invents.
+            Require(node, "has sent to replicas that nobody approved", sent[false].Sum(), sent[true].DefaultIfEmpty().Max());
+            Require(node, "stores", node.Drive.Bytes + (world.Archives?.BytesOf(node) ?? 0), (64 * KiB) + (24 * world.Chain.Bytes));
+        }
+    }
+
+    private void Require(SimulatedNode node, string what, long bytes, long bound)
+    {
+        if (bytes > bound)
+            world.Fail(Checks.Bounded, $"{node.Id} {what} {bytes} bytes, with a bound of {bound} for {world.Chain.Bytes} bytes of blocks");
+    }
+}

@@ -1,0 +1,28 @@
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>What one restore has given up: everything above the block that the owners approved. None of it may return.</summary>
+internal sealed class LostHistory(NodeWorld world, Block approved, IEnumerable<Block> committed) : IExecutionObserver
+{
+    private readonly ILookup<ClientId, SegmentKey> _batches = committed.Where(block => block.Height > approved.Height)
+        .SelectMany(block => block.Segments).ToLookup(batch => batch.Client, batch => batch.Key);
+
+    private long _sequence;
+
+    public int Commands => _batches.Sum(batches => batches.Sum(batch => batch.Count));
+
+    /// <summary>The blocks that end the epoch after the restore are in the salvage's views.</summary>
+    public bool Has(Block block) => block.Epoch == approved.Epoch && block.Height > approved.Height && block.View < Salvage.FirstView;
+
+    public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command) => _sequence = sequence;
+
+    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
+    {
+        if (context.Height > approved.Height
+            && _batches[context.Client].Any(batch => batch.FirstSequence <= _sequence && _sequence < batch.FirstSequence + batch.Count))
+        {
+            world.Fail(Checks.OneHistory, $"the lost command {_sequence} of {context.Client} has run at height {context.Height.Number}");
+        }
+    }
+}

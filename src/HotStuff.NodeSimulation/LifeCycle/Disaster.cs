@@ -1,0 +1,77 @@
+using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back.</summary>
+internal sealed class Disaster(NodeWorld world)
+{
+    private readonly BackupOperator _backups = new(world);
+    private readonly SignatureCheck _signatures = new(world);
+    private bool _isClientTold;
+
+    private SimulatedProcess Process => _backups.Process;
+
+    public Task RunAsync() => Process.Run(async () =>
+    {
+        var nodes = world.Nodes.Where(node => !node.HasLeft).ToList();
+        _signatures.Record(nodes);
+        var backup = await _backups.TakeAsync();
+        // No restore brings back the blocks below the backup's checkpoint, so the archives must have them before the loss.
+        if (world.Archives is { } archives)
+            await archives.AuditAsync(Process);
+        await using var survivor = new ReconnectingClient(world.OptionsOf(Process) with { HistoryChanged = _ => _isClientTold = true });
+        await SubmitAsync(survivor);
+        await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
+
+        var lostAt = await LoseAndRestoreAsync(nodes, backup);
+        // A client presses for progress, which must wait for the owners.
+        var submitted = SubmitAsync(survivor);
+        await Process.Delay(Process.Machine.Dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
+        if (world.Chain.Height > (backup.ReadBlocks().LastOrDefault() ?? backup.Committed).Height)
+            world.Fail(Checks.Restores, "the restored chain continues without the owners' approval");
+        await world.Operator.SalvageAsync(backup.Certificate);
+        if (world.Member is { StartsWithOldDisk: true, Node: var hostile })
+        {
+            hostile.Crash(TimeSpan.Zero, losesPower: false);
+            _backups.Restore(hostile, backup, lostAt);
+        }
+
+        await submitted;
+        await ResumeAsync(survivor, backup);
+    });
+
+    private async Task<DateTimeOffset> LoseAndRestoreAsync(List<SimulatedNode> nodes, Backup backup)
+    {
+        world.Note($"all disks are lost at height {world.Chain.Height.Number}");
+        world.Workload.Interrupt();
+        world.Member?.KeepDisk();
+        var starts = nodes.ConvertAll(node => node.ShutDown(losesPower: true));
+        world.Chain.RollBackTo(backup);
+        _signatures.Compare(nodes);
+        if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
+            world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");
+        // The machines of the restore may have a wrong clock.
+        var lostAt = Process.Time.GetUtcNow().AddDays(Process.Machine.Dice.Chance(100) ? 3 : 0);
+        foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
+            _backups.Restore(node, backup, lostAt);
+        starts.ForEach(start => start());
+        return lostAt;
+    }
+
+    private async Task ResumeAsync(ReconnectingClient survivor, Backup backup)
+    {
+        await SubmitAsync(survivor);
+        await world.WaitAsync(Process, () => _isClientTold ? null : "the client to be told that the history has changed");
+        if (backup.ReadBlocks().FirstOrDefault(block => world.Chain.Find(block.Height)?.Id != block.Id) is { } lost)
+            world.Fail(Checks.Restores, $"the restored chain lacks block {lost.Height.Number} of the backup");
+        world.Chain.Resume();
+        if (world.Workload.CanResume)
+            world.Workload.Start();
+        world.Count("disasters");
+    }
+
+    private Task<CommandResult> SubmitAsync(ReconnectingClient client) =>
+        world.Workload.PersistAsync(Process, () => client.SubmitAsync(world.Workload.Garbage(Process.RandomBytes(8), Process)).AsTask());
+}

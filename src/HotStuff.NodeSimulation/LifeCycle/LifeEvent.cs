@@ -1,0 +1,19 @@
+namespace HotStuff.NodeSimulation;
+
+/// <summary>What the owners of a chain do to it over the years.</summary>
+internal enum LifeEvent
+{
+    Protocol,
+    Limits,
+    KeyRotation,
+    Admission,
+    Replacement,
+    Move,
+    Observers,
+    Upgrade,
+    Backup,
+    Salvage,
+
+    /// <summary>All disks are lost, and the chain is restored from a backup.</summary>
+    Disaster,
+}

@@ -1,0 +1,183 @@
+using HotStuff.Client;
+using HotStuff.Configuration;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>Founds the chain, issues grants, and changes epochs through the client port, as the <c>hotstuff</c> commands do.</summary>
+internal sealed class Operator
+{
+    // How far a Byzantine replica may truly be ahead of all honest ones.
+    private const int MaxLead = 100;
+
+    private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+
+    private readonly NodeWorld _world;
+    private readonly SimulatedProcess _process;
+    private readonly IReadOnlyList<ReplicaKeys> _founders;
+    private readonly ClientKey? _authority;
+    private readonly List<EpochConfiguration> _epochs;
+    private Task _previous = Task.CompletedTask;
+
+    public Operator(NodeWorld world, SimulatedProcess process)
+    {
+        _world = world;
+        _process = process;
+        var plan = world.Plan;
+        _authority = plan.HasAuthorities ? NewClientKey(process) : null;
+        var limits = plan.Limits with { Authorities = _authority is null ? null : new ClientAuthorities([$"{_authority}"]) };
+        (Genesis, _founders) = KeyGenerator.Generate(
+            "simulated", plan.Replicas, limits.SignedCommands, AddressOf, limits, plan.Protocol, secret: process.RandomBytes);
+        Distributed = Genesis;
+        _epochs = [EpochConfiguration.Of(Genesis)];
+    }
+
+    public Genesis Genesis { get; }
+
+    /// <summary>The genesis file that a client or node gets when it starts. It may carry recent epochs.</summary>
+    public Genesis Distributed { get; private set; }
+
+    /// <summary>All epochs by number. The last one may only be proposed.</summary>
+    public IReadOnlyList<EpochConfiguration> Epochs => _epochs;
+
+    public EpochConfiguration Current => _epochs[^1];
+
+    public SimulatedProcess Process => _process;
+
+    /// <summary>Whether a change is queued or in progress.</summary>
+    public bool IsBusy => !_previous.IsCompleted;
+
+    public IEnumerable<SimulatedNode> Validators => _world.Nodes.Where(node => Current.Find(node.Id) is not null);
+
+    public static ReplicaAddress AddressOf(int replica) => new($"10.0.0.{replica + 1}", new ReplicaPorts(7000, 7100, 7200, 7300, 7400));
+
+    public void Found()
+    {
+        foreach (var keys in _founders)
+            _world.AddNode(keys.CreateSigner(), joins: null);
+    }
+
+    /// <summary>Null if the chain has no authorities.</summary>
+    public ClientCredentials? Grant(
+        SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
+    {
+        if (_authority is null)
+            return null;
+        var key = NewClientKey(client);
+        // All clients have the same name, so that they share their idempotency keys.
+        return new ClientCredentials(key, ClientGrant.Create(
+            Genesis.ChainId,
+            _authority.PublicKey.Span,
+            key.PublicKey.Span,
+            "client",
+            rights,
+            scope,
+            VirtualClock.Start.AddYears(1),
+            statement => _authority.Sign(statement)));
+    }
+
+    /// <summary>Activates a version that all replicas already have.</summary>
+    public void Activate(int version, Action activated) => Enqueue($"version {version}", async () =>
+    {
+        await ChangeAsync($"version {version}", NextEpoch.Draft(Current, stateMachineVersion: version));
+        activated();
+    });
+
+    /// <summary>Salvages the chain from the last certificate of a backup, or else from the highest one that a replica reports.</summary>
+    public Task SalvageAsync(QuorumCertificate? restored) => _process.Run(async () =>
+    {
+        while (true)
+        {
+            var status = await AskStatusAsync();
+            var offered = restored is null ? SalvageChoice.ReportsOf(status).Select(report => report.HighestCertified) : [restored];
+            if (status.Configuration.Epoch == Current.Epoch && SalvageChoice.WhyNot(status) is null
+                && SalvageChoice.Highest(status, offered) is { } from)
+            {
+                var view = SalvageChoice.ViewFor(status, _process.Time.GetUtcNow());
+                var wanted = NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(view, from, isRestore: restored is not null));
+                await ChangeAsync("a salvage", _world.Member?.Drafts.Redraft(wanted) ?? wanted);
+                return;
+            }
+
+            await _process.Delay(Pause);
+        }
+    });
+
+    /// <summary>The owners approve another member's draft unless its review has a warning that their own draft would not have.</summary>
+    public bool Approves(NextEpoch draft, NextEpoch wanted) =>
+        SalvageChoice.WhyNotApprove(draft, _process.Time.GetUtcNow(), status: null) is null
+        && !WarningsOf(draft).Except(WarningsOf(wanted), StringComparer.Ordinal).Any();
+
+    private Task<ChainStatus> AskStatusAsync() =>
+        HotStuffClient.AskStatusAsync(_world.OptionsOf(_process), includeDigest: false, AnswerBound);
+
+    private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms);
+
+    private static ClientKey NewClientKey(SimulatedProcess process) => new(Signatures.Ed25519Keys.Import(process.RandomBytes(32)));
+
+    /// <summary>Runs a change after all earlier ones.</summary>
+    public void Enqueue(string what, Func<Task> change)
+    {
+        var (previous, done) = (_previous, new TaskCompletionSource());
+        _previous = done.Task;
+        _world.Await(what, _process, async () =>
+        {
+            await previous;
+            await change();
+            _world.ExtendDeadline();
+            done.SetResult();
+        });
+    }
+
+    public ReplicaSigner NewKeys(ReplicaId replica)
+    {
+        var suite = SignatureSuites.Get(Current.Signatures);
+        var share = suite.GenerateKeys(1, 1, _process.RandomBytes).Secrets[0];
+        return new ReplicaKeys(Genesis.ChainId, suite, replica, _process.RandomBytes(ReplicaKeys.SecretSize), share).CreateSigner();
+    }
+
+    public static Validator Describe(ReplicaSigner keys) =>
+        new(keys.Replica, keys.IdentityKey, keys.ShareKey, AddressOf(keys.Replica.Index));
+
+    /// <summary>Collects the approvals of all but a hostile member, and proposes the epoch until it has begun.</summary>
+    public async Task ChangeAsync(string what, NextEpoch next)
+    {
+        if (_world.Member is { } member)
+            await member.Drafts.ActAloneAsync();
+        var owners = Current.Validators.Union(next.Configuration.Validators);
+        foreach (var validator in owners.Where(one => one.Replica != _world.Member?.Node.Id))
+            next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
+        var epoch = next.Configuration.Epoch;
+        _world.Note($"the operators propose epoch {epoch.Number}: {what}");
+        _epochs.Add(next.Configuration);
+        var submission = new EpochSubmission(_world.OptionsOf(_process), next, AnswerBound);
+        EpochOutcome outcome;
+        while ((outcome = await submission.ProposeAsync(TimeSpan.Zero, CancellationToken.None)).Stage != EpochStage.AlreadyBegun)
+        {
+            _world.Note($"the operators submit: {outcome.Stage} {outcome.Reason}");
+            RequireNotMisled(outcome.Status);
+            if (outcome.Stage == EpochStage.Superseded)
+                _world.Fail(Checks.OneHistory, $"the owners have approved only one change, but {outcome.Reason}");
+            await _process.Delay(Pause);
+        }
+
+        _world.Note($"epoch {epoch.Number} has begun");
+        if (_process.Machine.Dice.Chance(250))
+        {
+            _world.Note("the owners distribute a genesis file with that epoch");
+            Distributed = Genesis.Trusting(outcome.Status.Epochs!.Since(Epoch.Genesis));
+        }
+    }
+
+    /// <summary>One liar must not give the commands a reason to refuse. If at most f replicas answer, all of them may lie.</summary>
+    private void RequireNotMisled(ChainStatus status)
+    {
+        var hasHonestAnswer = status.Replicas.Count(replica => replica is not null) >= status.Configuration.Committee.OneHonest;
+        var isInflated = status.Height.Number > _world.Chain.Height.Number + MaxLead;
+        if (status.WhyNoEpoch is not null || (hasHonestAnswer && isInflated))
+            _world.Fail(Checks.Recovers, $"the operators are misled: {status.WhyNoEpoch ?? $"the chain is not at {status.Height}"}");
+        if (isInflated)
+            _world.Count("heights from liars alone");
+    }
+}

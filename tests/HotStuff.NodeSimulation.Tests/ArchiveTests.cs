@@ -1,0 +1,75 @@
+namespace HotStuff.NodeSimulation.Tests;
+
+[Trait("Run", "long")]
+public sealed class ArchiveTests
+{
+    private static readonly NodeSpec Archived = Scenario.Of().With(plan => plan with { HasArchives = true });
+
+    [Fact]
+    public void An_event_store_with_archives_is_audited_before_and_after_a_disaster()
+    {
+        var spec = Scenario.Of("disaster", "blackout").With(plan => plan with
+        {
+            Limits = plan.Limits with { TypedFormat = 1 },
+            IsTyped = false,
+            IsEventStore = true,
+            HasArchives = true,
+        });
+
+        var run = spec.HoldsWith("journal events", "lost commands");
+
+        Assert.Equal(2, run.Counts["audits"]);
+        Assert.Equal(run.Trace, NodeWorld.Run(run.Seed, spec).Trace);
+    }
+
+    [Fact]
+    public void A_write_that_fails_in_the_middle_of_a_record_does_not_damage_the_archive()
+    {
+        const int recordHeaderBytes = 5;
+        var written = 0L;
+        AtEachWrite(nodes: 1, (world, node) =>
+        {
+            (var before, written) = (written, world.Archives!.BytesOf(node));
+            return written == before + recordHeaderBytes ? throw node.Drive.Fail("input/output error") : true;
+        }).HoldsWith("archive writes failed", "audits");
+    }
+
+    [Fact]
+    public void A_node_starts_after_a_power_loss_before_the_first_fsync_of_an_archive_file() => AtEachWrite(nodes: 4, (world, node) =>
+    {
+        if (world.Archives!.BytesOf(node) == 0)
+            return true;
+        node.Crash(TimeSpan.Zero, losesPower: true);
+        return false;
+    }).HoldsWith("archives left with zeros", "audits");
+
+    [Fact]
+    public void A_power_loss_just_after_a_checkpoint_keeps_the_blocks_that_the_archive_still_needs() =>
+        AtEachWrite(nodes: 4, (world, node) =>
+        {
+            Storage.ISnapshotStore snapshots = node.Drive.Snapshots;
+            if (snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null) is not { } checkpoint)
+                return true;
+            node.Crash(TimeSpan.Zero, losesPower: true);
+            world.Count("power losses after a checkpoint");
+            if (node.Drive.Blocks.CommittedHeight < checkpoint.Height)
+                world.Fail(Checks.Auditable, $"{node.Id} has kept a checkpoint without its block, and will take it for a fetched one");
+            return false;
+        }).HoldsWith("power losses after a checkpoint", "audits");
+
+    /// <summary>Calls a function before each write of some nodes under load, until it throws or returns false.</summary>
+    private static NodeSpec AtEachWrite(int nodes, Func<NodeWorld, SimulatedNode, bool> continues) => Archived with
+    {
+        Script = world =>
+        {
+            world.Nodes.Take(nodes).ToList().ForEach(Arm);
+            return world.Workload.WorkAsync(SimulatedProcess.Current, blocks: 40);
+
+            void Arm(SimulatedNode node) => node.Drive.Before(0, () =>
+            {
+                if (continues(world, node))
+                    Arm(node);
+            });
+        },
+    };
+}

@@ -1,0 +1,35 @@
+namespace HotStuff.NodeSimulation.Tests;
+
+[Trait("Run", "long")]
+public sealed class HostileMemberTests
+{
+    [Fact]
+    public void A_replica_that_catches_up_ignores_a_checkpoint_of_the_abandoned_history_and_so_does_a_backup() =>
+        Scenario.Of(Tactics.OldCheckpoints, LifeEvent.Disaster, LifeEvent.Backup).With(plan => plan with { LostBlocks = 80 })
+            .HoldsWith("abandoned checkpoints offered", "replicas left behind", "SnapshotFetched");
+
+    [Fact]
+    public void Lost_commands_do_not_run_when_their_batches_and_proposals_are_sent_again() =>
+        Scenario.Of(Tactics.OldBatches | Tactics.OldMessages, LifeEvent.Disaster)
+            .HoldsWith("lost commands", "lost batches offered", "old messages offered");
+
+    [Fact]
+    public void The_old_history_ends_at_the_approved_block_although_a_member_starts_with_its_old_disk() =>
+        Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).HoldsWith("lost commands", "disasters");
+
+    [Fact]
+    public void A_restarted_replica_connects_although_a_member_holds_idle_connections() =>
+        Scenario.Of(Tactics.Connections).HoldsWith("idle connections");
+
+    [Fact]
+    public void The_drafts_and_notices_of_one_member_cause_no_traffic_and_do_not_prevent_a_replacement() =>
+        Scenario.Of(Tactics.Guests | Tactics.Notices, LifeEvent.Replacement).HoldsWith("guests drafted", "hostile notices", "admissions");
+
+    [Fact]
+    public void An_extreme_draft_is_either_noticed_in_the_review_or_can_be_undone() =>
+        Scenario.Of(Tactics.ExtremeDrafts, LifeEvent.Salvage).HoldsWith("extreme drafts approved", "extreme drafts rejected");
+
+    [Fact]
+    public void The_flood_of_a_client_without_a_grant_stays_out_of_blocks() =>
+        Scenario.OfFloodingStranger.HoldsWith("batches far beyond a stranger's budget");
+}

@@ -1,0 +1,67 @@
+using HotStuff.Cluster;
+using HotStuff.Crypto;
+
+namespace HotStuff.NodeSimulation.Tests;
+
+[Trait("Run", "long")]
+public sealed class LifeCycleTests
+{
+    [Fact]
+    public void A_chain_is_restored_twice_with_a_move_in_between()
+    {
+        var spec = Scenario.Of(Tactics.None, LifeEvent.Disaster, LifeEvent.Move, LifeEvent.Disaster);
+
+        var run = spec.HoldsWith("moves", "lost commands");
+
+        Assert.Equal(2, run.Counts["disasters"]);
+    }
+
+    [Fact]
+    public void A_replica_is_seeded_from_a_backup_that_a_liar_has_helped_to_serve() => Scenario.Of("backup", "liars").HoldsWith("restores");
+
+    [Fact]
+    public void An_epoch_begins_although_at_first_only_a_liar_answers_the_operators() => (Scenario.Of("liars", "reconfigure") with
+    {
+        Script = world =>
+        {
+            foreach (var node in world.Nodes.Where(node => !node.IsByzantine))
+                node.Crash(TimeSpan.FromSeconds(8), losesPower: false);
+            return Task.CompletedTask;
+        },
+    }).HoldsWith("heights from liars alone", "epochs");
+
+    [Fact]
+    public void A_replica_asks_for_the_epoch_of_an_offered_checkpoint_if_nothing_else_reveals_it() =>
+        (Scenario.Of() with { Script = MissTwoEpochsWhileFetchingAsync }).With(plan => plan with { SpreadAbove = 0 })
+            .HoldsWith("EpochJoinedAtCheckpoint");
+
+    private static async Task MissTwoEpochsWhileFetchingAsync(NodeWorld world)
+    {
+        var (process, late, isFetching, hearsPeers) = (SimulatedProcess.Current, world.Nodes[0], false, false);
+        await process.Delay(TimeSpan.FromSeconds(1));
+        world.PeerTraffic.Rules.Add(IsLost);
+        await world.Workload.WorkAsync(process, blocks: 8);
+        await world.WaitAsync(process, () => isFetching ? null : "the fetch to begin");
+        for (var i = 0; i < 2; i++)
+            world.Operator.Enqueue("an epoch", () => world.Operator.ChangeAsync("no change", NextEpoch.Draft(world.Operator.Current)));
+        await world.WaitAsync(process, () => world.Operator.IsBusy ? "the epochs" : null);
+        await world.Workload.WorkAsync(process, blocks: 20);
+        Assert.Equal(0, late.Node!.Configuration.Epoch.Number);
+
+        hearsPeers = true;
+        await world.WaitAsync(process, () => late.Node.Configuration.Epoch.Number == 2 ? null : "the replica to learn of the epochs");
+        world.PeerTraffic.Rules.Clear();
+
+        bool IsLost(PeerMessageInFlight message)
+        {
+            isFetching |= message.From == late.Machine && message.Manifest == Manifests.BlockRequest;
+            if (message.From != late.Machine && message.To != late.Machine)
+                return false;
+            // The replica misses blocks, and begins to fetch them when it sees their certificates.
+            if (!isFetching)
+                return message.To == late.Machine && message.Manifest == Manifests.Proposal;
+            return !hearsPeers || message.Manifest is not (Manifests.BlockRequest or Manifests.BlockResponse or Manifests.SnapshotRequest
+                or Manifests.SnapshotResponse or Manifests.Inquiry or Manifests.EpochEnd);
+        }
+    }
+}
