@@ -2,7 +2,7 @@ namespace HotStuff.Mutations.Tests;
 
 /// <summary>A source change that removes one rule of the protocol.</summary>
 /// <param name="Name">A short description of the removed rule.</param>
-/// <param name="Changes">The places in the sources, all of one project.</param>
+/// <param name="Changes">The places in the sources.</param>
 /// <param name="Hunts">The entries of <see cref="Hunter.Hunts"/> to run, until one detects the mutant.</param>
 /// <param name="Finds">The invariants that may be found broken.</param>
 public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, string[] Finds)

@@ -37,14 +37,17 @@ internal static class MutantCompiler
     public static HuntingGround Compile(IReadOnlyList<IReadOnlyList<Change>> mutants)
     {
         var (files, misfits) = Fit(mutants);
-        var projects = mutants.Select(changes => changes[0].Project).Distinct(StringComparer.Ordinal);
+        var projects = mutants.SelectMany(changes => changes).Select(change => change.Project).Distinct(StringComparer.Ordinal);
         return new HuntingGround([.. projects.Select(project => Emit(project, files))], Built, misfits);
     }
 
     private static byte[] Emit(string project, Dictionary<string, SwitchedFile> files)
     {
         using var assembly = new MemoryStream();
-        var emitted = Parse(project, files).Emit(assembly);
+        var original = Assembly.Load(project);
+        var resources = original.GetManifestResourceNames()
+            .Select(name => new ResourceDescription(name, () => original.GetManifestResourceStream(name)!, isPublic: true));
+        var emitted = Parse(project, files).Emit(assembly, manifestResources: resources);
         if (!emitted.Success)
         {
             var errors = emitted.Diagnostics.Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).Take(5)
@@ -84,6 +87,15 @@ internal static class MutantCompiler
     private static string? LineOf(Location location) =>
         location.SourceTree?.GetText().Lines.GetLineFromPosition(location.SourceSpan.Start).ToString().Trim();
 
+    /// <summary>The sources that the regular build has generated for Protocol Buffers and regular expressions.</summary>
+    private static IEnumerable<string> GeneratedIn(string folder)
+    {
+        var output = new DirectoryInfo(AppContext.BaseDirectory);
+        return Directory.GetDirectories(Path.Combine(folder, "obj", output.Parent!.Name, output.Name))
+            .SelectMany(directory => Directory.GetFiles(directory, "*.cs", SearchOption.AllDirectories))
+            .Select(File.ReadAllText);
+    }
+
     private static CSharpCompilation Parse(string project, Dictionary<string, SwitchedFile> switched)
     {
         var folder = Path.Combine(Checkout.Root, "src", project);
@@ -93,15 +105,18 @@ internal static class MutantCompiler
             .Concat(linked)
             .Select(file => Path.GetRelativePath(Checkout.Root, file).Replace('\\', '/'))
             .Where(file => !file.Split('/').Any(part => part is "obj" or "bin"))
-            .Select(file => switched.TryGetValue(file, out var several) ? several.ToString() : Checkout.Read(file));
+            .Select(file => switched.TryGetValue(file, out var several) ? several.ToString() : Checkout.Read(file))
+            .Concat(GeneratedIn(folder));
         var friends = definition.Descendants("InternalsVisibleTo")
             .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.Attribute("Include")!.Value}\")]");
         var usings = definition.Descendants("Using").Select(used => $"global using {used.Attribute("Include")!.Value};");
         var version = $"[assembly: System.Reflection.AssemblyVersion(\"{AssemblyName.GetAssemblyName(Built[project]).Version}\")]";
+        var release = Assembly.Load(project).GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+        version += $"[assembly: System.Reflection.AssemblyInformationalVersion(\"{release}\")]";
         return CSharpCompilation.Create(
             project,
             files.Append($"{Usings}\n{string.Join('\n', usings)}\n{version}\n{string.Join('\n', friends)}")
-                .Select(text => CSharpSyntaxTree.ParseText(text, SwitchedFile.Options)),
+                .Select((text, i) => CSharpSyntaxTree.ParseText(text, SwitchedFile.Options, path: $"{i}.cs")),
             References.Value.Where(reference => reference.Key != project).Select(reference => reference.Value),
             // The regular build has already checked nullability.
             new CSharpCompilationOptions(

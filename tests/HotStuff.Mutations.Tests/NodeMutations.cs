@@ -9,8 +9,55 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Journal = "src/HotStuff.Typed/Changes/Journal.cs";
     private const string Running = "src/HotStuff.Typed/Machine/TypedStateMachine.Running.cs";
 
+    private static readonly Change OneApprovalInvites =
+        new("src/HotStuff.Cluster/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
+
     internal static readonly Mutant[] Mutants =
     [
+        new(
+            "the signatures of an epoch that has ended prove a checkpoint",
+            [
+                new("src/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
+                new("src/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
+                new("src/HotStuff.Consensus/Replica.Epochs.cs", "root.Epoch == Epoch", "root.Epoch <= Epoch"),
+            ],
+            ["member: old checkpoints"],
+            ["OneHistory"]),
+        new(
+            "sessions outlast a restore",
+            "src/HotStuff.StateMachine/Execution/ClientTable.cs",
+            "_limits.History > 0 &&",
+            "_limits.History < 0 &&",
+            ["member: old batches"],
+            ["OneHistory"]),
+        new(
+            "an old disk extends the restored history",
+            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
+            "=> view < Salvage.FirstView",
+            "=> view < View.Genesis",
+            ["member: old disk"],
+            ["OneHistory"]),
+        new(
+            "one key may fill the consensus port",
+            [
+                new("src/HotStuff.Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),
+                new(
+                    "src/HotStuff.Network/Connections/PeerConnections.cs",
+                    "_connections.TryMakeRoom((open, _) => Eviction.OldestOfBusiestHost(open, other => other.RemoteAddress.Host));",
+                    "if (Count >= MaxConnections) return secured.Stream!.DisposeAsync().AsTask();"),
+            ],
+            ["member: connections"],
+            ["Recovers"]),
+        new("one approval invites new replicas", [OneApprovalInvites], ["member: guests"], ["Bounded"]),
+        new(
+            "the notice of an invited key outlasts that key",
+            [
+                OneApprovalInvites,
+                new("src/HotStuff.Cluster/Epochs/NodeEpochs.cs", "Number - 1))];", "Number - 1)), Known.Next];"),
+                new("src/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
+            ],
+            ["member: notices"],
+            ["Recovers"]),
         new(
             "one replica's claim decides the chain's height",
             "src/HotStuff.Client/ChainStatus.cs",

@@ -10,8 +10,41 @@ internal static class NodeHunts
 
     private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "stale"];
 
-    public static IReadOnlyDictionary<string, Action> Searches { get; } =
-        Faults.ToDictionary(faults => $"nodes: {faults}", Action (faults) => () => Search(faults), StringComparer.Ordinal);
+    // What the plan of a seed with a hostile member needs for each attack.
+    private static readonly Dictionary<string, Action> Members = new(StringComparer.Ordinal)
+    {
+        ["member: old checkpoints"] = () => SearchAll(Tactics.OldCheckpoints, plan => HasDisaster(plan) && plan.LostBlocks > 32),
+        ["member: old batches"] = () => SearchAll(Tactics.OldBatches, HasDisaster),
+        ["member: old disk"] = () => SearchAll(Tactics.OldDisk, HasDisaster),
+        ["member: connections"] = () => SearchAll(Tactics.Connections, _ => true),
+        ["member: guests"] = () => SearchAll(Tactics.Guests, _ => true),
+        // A mutant that takes notices from guests also sends blocks to them.
+        ["member: notices"] = () => SearchAll(Tactics.Guests | Tactics.Notices, HasAdmission, ignored: Checks.Bounded),
+    };
+
+    public static IReadOnlyDictionary<string, Action> Searches { get; } = Faults
+        .Select(faults => KeyValuePair.Create<string, Action>($"nodes: {faults}", () => Search(faults)))
+        .Concat(Members).ToDictionary(StringComparer.Ordinal);
+
+    private static bool Has(NodePlan plan, string kind) => plan.Faults.Any(fault => fault.Kind == kind);
+
+    private static bool HasDisaster(NodePlan plan) => Has(plan, NodeFaults.Disaster);
+
+    private static bool HasAdmission(NodePlan plan) =>
+        Has(plan, NodeFaults.LifeCycle) && plan.Events[0] is LifeEvent.Admission or LifeEvent.Replacement;
+
+    /// <summary>Searches the first 10,000 seeds with all faults, but runs only those whose plans have the attack.</summary>
+    private static void SearchAll(Tactics tactics, Func<NodePlan, bool> fits, string? ignored = null)
+    {
+        var spec = new NodeSpec { Replicas = null };
+        var seeds = Enumerable.Range(1, 10_000).Where(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is var plan
+            && Has(plan, NodeFaults.Member) && plan.Limits.SignedCommands && plan.Tactics.HasFlag(tactics) && fits(plan));
+        foreach (var seed in seeds.Take(Seeds))
+        {
+            if (NodeWorld.Run(seed, spec).Violation is { } violation && violation.Check != ignored)
+                throw new InvariantBrokenException(violation.Check, $"seed {seed}: {violation.What}");
+        }
+    }
 
     private static void Search(string faults)
     {
