@@ -33,8 +33,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "an old disk extends the restored history",
             "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "=> view < Salvage.FirstView",
-            "=> view < View.Genesis",
+            "block) => view < Salvage.FirstView",
+            "block) => view < View.Genesis",
             ["member: old disk"],
             ["OneHistory"]),
         new(

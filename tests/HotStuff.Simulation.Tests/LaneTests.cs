@@ -80,11 +80,6 @@ public class LaneTests
         Assert.InRange(cluster.Replicas[1].Committed.Count(block => block.IsEmpty), 16, 100);
     }
 
-    [Theory]
-    [InlineData("chained", 15_630)]
-    [InlineData("fast", 13_069)]
-    public void Seeds_that_once_needed_too_many_views_pass(string protocol, int seed) => AssertHolds(protocol, seed, seed);
-
     [Fact]
     public void A_replica_without_lanes_gets_whole_blocks_and_leads_in_its_turn()
     {

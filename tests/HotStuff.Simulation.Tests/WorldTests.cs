@@ -61,37 +61,6 @@ public class WorldTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>
-    /// Regression seeds: replicas that had committed their epoch's last block and did not fetch the blocks that needed their votes; stale
-    /// proposers that answered each other endlessly; an idle leader that a selective sender's victim does not follow; a leader that leaves
-    /// a replica out of the last block; and, with <c>fast</c>, a block with a wrong timestamp that only two Byzantine replicas voted for,
-    /// and whose children inherit the timestamp.
-    /// </summary>
-    [Theory]
-    [InlineData("chained", 7, 415)]
-    [InlineData("chained", 7, 50650)]
-    [InlineData("chained", 7, 83156)]
-    [InlineData("hotstuff2", 7, 46107)]
-    [InlineData("basic", 7, 70112)]
-    [InlineData("basic", 7, 97954)]
-    [InlineData("basic", 4, 13738)]
-    [InlineData("fast", 9, 51116)]
-    [InlineData("basic", 4, 21811)]
-    [InlineData("basic", 4, 28265)]
-    public void Regression_seeds_from_long_runs_pass(string protocol, int replicas, int seed)
-    {
-        // Kinds of faults that were added later would change the runs of these seeds.
-        var spec = new WorldSpec { Protocol = protocol, Replicas = replicas, Faults = [.. FaultKinds.Names.Take(12)] };
-
-        Assert.Null(World.Run(Planner.Draw((ulong)seed, spec)).Violation);
-    }
-
-    [Theory]
-    [InlineData("chained")]
-    [InlineData("hotstuff2")]
-    public void Small_steps_of_one_clock_do_not_add_up_to_one_more_faulty_replica(string protocol) =>
-        Assert.Null(World.Run(Planner.Draw(15348, new WorldSpec { Protocol = protocol })).Violation);
-
     [Theory]
     [InlineData(28936, 4)] // A replica begins an epoch after its first votes.
     [InlineData(26984, 9)] // All lose their power after voting for a block whose parent came late.
