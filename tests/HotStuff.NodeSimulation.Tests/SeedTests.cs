@@ -1,9 +1,10 @@
 using System.Globalization;
 using HotStuff.Simulation;
+using Xunit.Abstractions;
 
 namespace HotStuff.NodeSimulation.Tests;
 
-public sealed class SeedTests
+public sealed class SeedTests(ITestOutputHelper output)
 {
     /// <summary>For each rare path, the faults that lead to it soonest, and a seed that did. An outdated seed only costs time.</summary>
     private static readonly Dictionary<string, (string Faults, int FirstSeed)> Searches = new(StringComparer.Ordinal)
@@ -21,7 +22,7 @@ public sealed class SeedTests
         ["LaneRepaired"] = ("loss", 1),
         ["OldRecordDetected"] = ("restore", 1),
         ["EpochJoinedAtCheckpoint"] = ("reconfigure,restore", 1),
-        ["SessionExpired"] = ("clients", 74),
+        ["SessionExpired"] = ("clients", 165),
         ["SlowReaderDisconnected"] = ("clients", 51),
         ["PagePushed"] = ("liars", 1),
     };
@@ -107,6 +108,8 @@ public sealed class SeedTests
                 var run = NodeWorld.Run(seed, new NodeSpec { Faults = faults.Split(',') });
                 Assert.True(run.Violation is null, $"seed {seed} with {faults}: {run.Violation}");
                 reached.UnionWith(run.Counts.Keys);
+                if (reached.Contains(path))
+                    output.WriteLine($"{path}: seed {seed}");
             }
         }
     }

@@ -36,6 +36,10 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
     {
         var process = world.NewProcess("attacker");
         var tactic = tacticName is null ? dice.Pick(Tactics) : Tactics.Single(known => known.Name == tacticName);
+        var reads = !tactic.Name.Contains("never reads", StringComparison.Ordinal);
+        // A small window fills at once, but few runs would last until the replica gives up on the reader.
+        if (!reads && world.Plan.Window <= 4096)
+            world.Await("a replica's read timeout", process, () => ProlongAsync(world, process, seconds: 45));
         foreach (var target in dice.Some(dice.Between(1, Math.Min(2, world.Plan.Replicas)), world.Plan.Replicas))
         {
             world.Note($"a client attacks r{target}: it {tactic.Name}");
@@ -56,7 +60,7 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
                 var address = Operator.AddressOf(target.Index);
                 await using var connection = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
                 var client = new HostileClient(world, process, connection, target, dice);
-                await client.GreetAsync(reads: !tactic.Name.Contains("never reads", StringComparison.Ordinal));
+                await client.GreetAsync(reads);
                 while (!world.IsServed)
                 {
                     await tactic.Step(client);
@@ -67,6 +71,15 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
             {
                 // The replica is down, or has closed the connection.
             }
+        }
+    }
+
+    private static async Task ProlongAsync(NodeWorld world, SimulatedProcess process, int seconds)
+    {
+        for (; seconds > 0; seconds--)
+        {
+            await process.Delay(TimeSpan.FromSeconds(1));
+            world.ExtendDeadline();
         }
     }
 

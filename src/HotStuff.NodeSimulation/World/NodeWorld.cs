@@ -116,7 +116,7 @@ internal sealed class NodeWorld
     /// <summary>Like <see cref="Launch"/>, for work that must finish after the faults have ended, unless its process dies.</summary>
     public void Await(string what, SimulatedProcess process, Func<Task> work) => _awaited.Add((what, process, Watch(process, work)));
 
-    /// <summary>Grants the full time for recovery again, after a step of the owners that disturbs the chain.</summary>
+    /// <summary>Grants the full time for recovery again, after a planned step that outlasts the faults.</summary>
     public void ExtendDeadline() => _deadline = (IsHealed ? Agenda.Now : Plan.Healed) + _spec.RecoveryBound;
 
     /// <summary>Polls until the function returns null instead of what is missing.</summary>
