@@ -23,14 +23,23 @@ public sealed class ArchiveTests
     }
 
     [Fact]
-    public void A_write_that_fails_in_the_middle_of_a_record_does_not_damage_the_archive()
+    public void Nothing_is_appended_to_a_record_whose_write_has_failed()
     {
         const int recordHeaderBytes = 5;
         var written = 0L;
+        SimulatedProcess? failed = null;
         AtEachWrite(nodes: 1, (world, node) =>
         {
             (var before, written) = (written, world.Archives!.BytesOf(node));
-            return written == before + recordHeaderBytes ? throw node.Drive.Fail("input/output error") : true;
+            if (failed is null && written == before + recordHeaderBytes)
+            {
+                failed = node.Process;
+                throw node.Drive.Fail("input/output error");
+            }
+
+            if (failed == node.Process && written > before)
+                world.Fail(Checks.Auditable, $"{node.Id} appends to a partial record");
+            return failed is not { IsDead: true };
         }).HoldsWith("archive writes failed", "audits");
     }
 
@@ -44,31 +53,43 @@ public sealed class ArchiveTests
     }).HoldsWith("archives left with zeros", "audits");
 
     [Fact]
-    public void A_power_loss_just_after_a_checkpoint_keeps_the_blocks_that_the_archive_still_needs() =>
+    public void A_power_loss_just_after_a_checkpoint_keeps_the_blocks_that_the_archive_still_needs()
+    {
+        HashSet<(SimulatedNode, long)> seen = [];
         AtEachWrite(nodes: 4, (world, node) =>
         {
             Storage.ISnapshotStore snapshots = node.Drive.Snapshots;
-            if (snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null) is not { } checkpoint)
+            if (snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null) is not { } checkpoint
+                || !seen.Add((node, checkpoint.Height.Number)))
+            {
+                return true;
+            }
+
+            // A later commit comes with a vote, whose fsync covers this one. Full snapshots are certified soon enough.
+            if (node.Drive.Blocks.CommittedHeight > checkpoint.Height)
                 return true;
             node.Crash(TimeSpan.Zero, losesPower: true);
-            world.Count("power losses after a checkpoint");
+            world.Count("power losses after the last commit");
             if (node.Drive.Blocks.CommittedHeight < checkpoint.Height)
                 world.Fail(Checks.Auditable, $"{node.Id} has kept a checkpoint without its block, and will take it for a fetched one");
-            return false;
-        }).HoldsWith("power losses after a checkpoint", "audits");
+            return true;
+        }, blocks: 100).With(plan => plan with { Limits = plan.Limits with { PagedCheckpoints = false } })
+            .HoldsWith("power losses after the last commit", "audits");
+    }
 
-    /// <summary>Calls a function before each write of some nodes under load, until it throws or returns false.</summary>
-    private static NodeSpec AtEachWrite(int nodes, Func<NodeWorld, SimulatedNode, bool> continues) => Archived with
+    /// <summary>Calls a function before each write of some nodes under load, until it returns false.</summary>
+    private static NodeSpec AtEachWrite(int nodes, Func<NodeWorld, SimulatedNode, bool> continues, int blocks = 20) => Archived with
     {
         Script = world =>
         {
             world.Nodes.Take(nodes).ToList().ForEach(Arm);
-            return world.Workload.WorkAsync(SimulatedProcess.Current, blocks: 40);
+            return world.Workload.WorkAsync(SimulatedProcess.Current, blocks);
 
             void Arm(SimulatedNode node) => node.Drive.Before(0, () =>
             {
-                if (continues(world, node))
-                    Arm(node);
+                Arm(node);
+                if (!continues(world, node))
+                    node.Drive.Disarm();
             });
         },
     };

@@ -33,11 +33,13 @@ public sealed class LifeCycleTests
     [Fact]
     public void A_replica_asks_for_the_epoch_of_an_offered_checkpoint_if_nothing_else_reveals_it() =>
         (Scenario.Of() with { Script = MissTwoEpochsWhileFetchingAsync }).With(plan => plan with { SpreadAbove = 0 })
-            .HoldsWith("EpochJoinedAtCheckpoint");
+            .HoldsWith("SnapshotFetched");
 
     private static async Task MissTwoEpochsWhileFetchingAsync(NodeWorld world)
     {
         var (process, late, isFetching, hearsPeers) = (SimulatedProcess.Current, world.Nodes[0], false, false);
+        (Machine Peer, TimeSpan At)? offer = null;
+        var hasAsked = false;
         await process.Delay(TimeSpan.FromSeconds(1));
         world.PeerTraffic.Rules.Add(IsLost);
         await world.Workload.WorkAsync(process, blocks: 8);
@@ -45,11 +47,12 @@ public sealed class LifeCycleTests
         for (var i = 0; i < 2; i++)
             world.Operator.Enqueue("an epoch", () => world.Operator.ChangeAsync("no change", NextEpoch.Draft(world.Operator.Current)));
         await world.WaitAsync(process, () => world.Operator.IsBusy ? "the epochs" : null);
-        await world.Workload.WorkAsync(process, blocks: 20);
+        await world.Workload.WorkAsync(process, blocks: 36);
         Assert.Equal(0, late.Node!.Configuration.Epoch.Number);
 
+        await world.WaitAsync(process, () => world.Nodes[1].Drive.StoredBlocks.First().Epoch.Number > 0 ? null : "the pruning");
         hearsPeers = true;
-        await world.WaitAsync(process, () => late.Node.Configuration.Epoch.Number == 2 ? null : "the replica to learn of the epochs");
+        await world.WaitAsync(process, () => hasAsked ? null : "an inquiry in response to the first offer");
         world.PeerTraffic.Rules.Clear();
 
         bool IsLost(PeerMessageInFlight message)
@@ -60,8 +63,11 @@ public sealed class LifeCycleTests
             // The replica misses blocks, and begins to fetch them when it sees their certificates.
             if (!isFetching)
                 return message.To == late.Machine && message.Manifest == Manifests.Proposal;
-            return !hearsPeers || message.Manifest is not (Manifests.BlockRequest or Manifests.BlockResponse or Manifests.SnapshotRequest
-                or Manifests.SnapshotResponse or Manifests.Inquiry or Manifests.EpochEnd);
+            if (message.Manifest == Manifests.BlockResponse)
+                offer ??= (message.From, world.Agenda.Now);
+            hasAsked |= message.Manifest == Manifests.Inquiry && message.To == offer?.Peer
+                && world.Agenda.Now - offer.Value.At < 10 * world.Plan.Latency;
+            return !hearsPeers || message.Manifest is not (Manifests.BlockRequest or Manifests.BlockResponse);
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         ["OldRecordDetected"] = ("restore", 1),
         ["EpochJoinedAtCheckpoint"] = ("reconfigure,restore", 1),
         ["SessionExpired"] = ("clients", 165),
-        ["SlowReaderDisconnected"] = ("clients", 51),
+        ["SlowReaderDisconnected"] = ("clients", 60),
         ["PagePushed"] = ("liars", 1),
     };
 
