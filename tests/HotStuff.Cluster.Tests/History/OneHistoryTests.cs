@@ -73,10 +73,13 @@ public sealed class OneHistoryTests : IDisposable
         var (blocks, renewed) = Chain.End(Chain.Lost, Chain.First.Renewing(1));
         var recent = renewed.EndAt(Chain.Child(blocks[^1]), NextEpoch.Draft(renewed.Latest, [.. renewed.Latest.Validators, self]), Chain.Signers.Skip(1));
 
-        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), joined, _store, null, 1, HostRuntime.Default);
+        var (joining, emptied) = (Open(joined), Open(Chain.Signers[1]));
 
-        Assert.Equal(self, epochs.Self);
-        Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => epochs.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+        Assert.Equal(self, joining.Self);
+        Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => emptied.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+
+        NodeEpochs Open(ReplicaSigner own) =>
+            NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), own, _store, null, 1, HostRuntime.Default);
     }
 
     [Fact]
