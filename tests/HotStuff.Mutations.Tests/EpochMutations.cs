@@ -63,7 +63,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
                         return;
             """,
             ["worlds chained"],
-            Standstill),
+            [.. Standstill, "CatchUp"]),
         new(
             "a replica that missed the end of an epoch is not told",
             Succession,

@@ -22,7 +22,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
                 new("src/HotStuff.Consensus/Replica.Epochs.cs", "root.Epoch == Epoch", "root.Epoch <= Epoch"),
             ],
             ["member: old checkpoints"],
-            ["OneHistory"]),
+            ["OneHistory", "Recovers"]),
         new(
             "sessions outlast a restore",
             "src/HotStuff.StateMachine/Execution/ClientTable.cs",
