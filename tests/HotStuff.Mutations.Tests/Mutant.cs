@@ -32,5 +32,5 @@ public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, strin
 public sealed record Change(string File, string Original, string Replaced)
 {
     /// <summary>The project's folder under src.</summary>
-    public string Project => File.Split('/')[1];
+    public string Project => File.Split('/').First(Checkout.Projects.ContainsKey);
 }

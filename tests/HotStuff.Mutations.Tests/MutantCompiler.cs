@@ -98,7 +98,7 @@ internal static class MutantCompiler
 
     private static CSharpCompilation Parse(string project, Dictionary<string, SwitchedFile> switched)
     {
-        var folder = Path.Combine(Checkout.Root, "src", project);
+        var folder = Checkout.Projects[project];
         var definition = XDocument.Load(Path.Combine(folder, project + ".csproj"));
         var linked = definition.Descendants("Compile").Select(file => Path.GetFullPath(file.Attribute("Include")!.Value, folder));
         var files = Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)

@@ -11,8 +11,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
     [Fact]
     public void Every_library_is_a_package_with_its_own_description()
     {
-        var libraries = Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
-            .Select(library => Path.GetFileName(library)!)
+        var libraries = Checkout.Projects.Keys
             .Except(["HotStuff.Host", "HotStuff.CommandLine", "HotStuff.Laboratory", "HotStuff.Analyzers"])
             .Select(library => library == "HotStuff.StateStore" ? "HotStuff.States" : library)
             .Append("hotstuff")

@@ -30,7 +30,7 @@ public sealed class SupportedApiTests
 
     // Only the compiler loads the analyzers.
     private static IEnumerable<Assembly> Libraries() =>
-        from folder in Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
+        from folder in Checkout.Projects.Values
         let name = Path.GetFileName(folder)
         where name != "HotStuff.Analyzers" && File.Exists(Path.Combine(folder, "PublicAPI.Shipped.txt"))
         select Assembly.Load(name);

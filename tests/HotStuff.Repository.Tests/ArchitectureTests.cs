@@ -232,7 +232,7 @@ public class ArchitectureTests
     private static IEnumerable<string> WrittenLines(string folder) =>
         SourceFiles(folder).Where(file => !file.EndsWith(".g.cs", StringComparison.Ordinal)).SelectMany(File.ReadLines);
 
-    private static string ProjectFile(string project) => Path.Combine(Checkout.Root, "src", project, project + ".csproj");
+    private static string ProjectFile(string project) => Path.Combine(Checkout.Projects[project], project + ".csproj");
 
     private static IEnumerable<string> References(string project, string kind) =>
         XDocument.Load(project).Descendants(kind).Select(reference => reference.Attribute("Include")!.Value.Replace('\\', '/'));
