@@ -11,7 +11,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
     private const string Succession = "src/HotStuff.Consensus/Epochs/Succession.cs";
     private const string Replica = "src/HotStuff.Consensus/Replica.cs";
-    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.Epochs.cs";
+    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.Epochs.cs";
 
     private static readonly string[] Standstill = ["EventualCommit", "ViewSync", "SameState"];
 

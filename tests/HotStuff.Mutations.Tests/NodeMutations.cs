@@ -17,8 +17,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "the signatures of an epoch that has ended prove a checkpoint",
             [
-                new("src/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
-                new("src/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
+                new("src/crypto/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
+                new("src/crypto/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
                 new("src/HotStuff.Consensus/Replica.Epochs.cs", "root.Epoch == Epoch", "root.Epoch <= Epoch"),
             ],
             ["member: old checkpoints"],
@@ -40,9 +40,9 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one key may fill the consensus port",
             [
-                new("src/HotStuff.Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),
+                new("src/network/HotStuff.Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),
                 new(
-                    "src/HotStuff.Network/Connections/PeerConnections.cs",
+                    "src/network/HotStuff.Network/Connections/PeerConnections.cs",
                     "_connections.TryMakeRoom((open, _) => Eviction.OldestOfBusiestHost(open, other => other.RemoteAddress.Host));",
                     "if (Count >= MaxConnections) return secured.Stream!.DisposeAsync().AsTask();"),
             ],
@@ -54,7 +54,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             [
                 OneApprovalInvites,
                 new("src/HotStuff.Cluster/Epochs/NodeEpochs.cs", "Number - 1))];", "Number - 1)), Known.Next];"),
-                new("src/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
+                new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
             ["Recovers"]),

@@ -10,8 +10,8 @@ public sealed class RedundantRuleTests
     private const string Certificates = "src/HotStuff.Consensus/Replica.Certificates.cs";
     private const string ViewChange = "src/HotStuff.Consensus/Replica.ViewChange.cs";
     private const string Tree = "src/HotStuff.Consensus/Tree/BlockTree.cs";
-    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.cs";
-    private const string Ed25519 = "src/HotStuff.Signatures/Schemes/Ed25519QuorumScheme.cs";
+    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.cs";
+    private const string Ed25519 = "src/crypto/HotStuff.Signatures/Schemes/Ed25519QuorumScheme.cs";
 
     internal static readonly RedundantRule[] Rules =
     [

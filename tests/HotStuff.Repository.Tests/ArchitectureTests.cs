@@ -176,7 +176,7 @@ public class ArchitectureTests
 
     [Theory]
     [InlineData("src/HotStuff.Consensus/Safety/Decisions.g.cs")]
-    [InlineData("src/HotStuff.Simulation/Model/Replay.g.cs")]
+    [InlineData("src/simulation/HotStuff.Simulation/Model/Replay.g.cs")]
     public void Compiled_proofs_fit_their_sources(string compiled)
     {
         var sources = File.ReadLines(Path.Combine(Checkout.Root, compiled))
