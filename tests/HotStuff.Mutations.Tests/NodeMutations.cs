@@ -10,7 +10,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Running = "src/HotStuff.Typed/Machine/TypedStateMachine.Running.cs";
 
     private static readonly Change OneApprovalInvites =
-        new("src/HotStuff.Cluster/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
+        new("src/HotStuff.Cluster/Members/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
 
     internal static readonly Mutant[] Mutants =
     [
@@ -53,7 +53,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "the notice of an invited key outlasts that key",
             [
                 OneApprovalInvites,
-                new("src/HotStuff.Cluster/Epochs/NodeEpochs.cs", "Number - 1))];", "Number - 1)), Known.Next];"),
+                new("src/HotStuff.Cluster/Members/Epochs/NodeEpochs.cs", "Number - 1))];", "Number - 1)), Known.Next];"),
                 new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
