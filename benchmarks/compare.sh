@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures samples/Auctions, the engine and the key-value store, in turn with etcd if that is installed.
-# docs/benchmarking.md describes the method and the options.
+# docs/internals/benchmarking.md describes the method and the options.
 set -euo pipefail
 # Every option has a value. The benchmark would ignore one without, such as --help, and start its long run.
 if (($# % 2)); then

@@ -114,7 +114,7 @@ services:
     ports: ["127.0.0.1:18083:8080"]
     volumes: ["key-3:/keys", "data-3:/data"]
 
-  # Replaces another replica. See docs/operations.md, "Start a cluster in containers".
+  # Replaces another replica. See docs/operate/operations.md, "Start a cluster in containers".
   replica-4:
     <<: *replica
     profiles: ["replacement"]

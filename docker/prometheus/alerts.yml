@@ -1,4 +1,4 @@
-# Alerts for each cluster whose job is called hotstuff, or has a name that starts with it: docs/metrics.md, "Alerts". They allow for scrape intervals of up to a minute.
+# Alerts for each cluster whose job is called hotstuff, or has a name that starts with it: docs/reference/metrics.md, "Alerts". They allow for scrape intervals of up to a minute.
 #   critical   clients get no responses or wrong ones, or soon will
 #   warning    the cluster keeps working, but tolerates fewer further faults
 groups:
@@ -10,7 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No replica of {{ $labels.job }} is ready. Clients get no responses.
-          manual: docs/operations.md#nothing-is-committed
+          manual: docs/operate/operations.md#nothing-is-committed
 
       - alert: HotStuffNothingCommitted
         expr: max by (job) (rate(hotstuff_commands_total[3m])) == 0 and max by (job) (min_over_time(hotstuff_pending_commands[3m])) > 0
@@ -18,14 +18,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Commands are waiting in {{ $labels.job }}, but nothing is being committed.
-          manual: docs/operations.md#nothing-is-committed
+          manual: docs/operate/operations.md#nothing-is-committed
 
       - alert: HotStuffReplicaDiverged
         expr: hotstuff_diverged_height > 0
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
-          manual: docs/operations.md#the-state-machine-is-not-deterministic
+          manual: docs/operate/operations.md#the-state-machine-is-not-deterministic
 
       - alert: HotStuffDiskFull
         expr: hotstuff_data_free_bytes < 1e9 or hotstuff_data_free_bytes < hotstuff_data_directory_bytes / 2
@@ -33,7 +33,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The file system with the data of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The other replicas write the same amount.
-          manual: docs/operations.md#the-disk-is-full
+          manual: docs/operate/operations.md#the-disk-is-full
 
       - alert: HotStuffDiskFills
         expr: hotstuff_data_free_bytes / (deriv(hotstuff_data_directory_bytes[6h]) > 0) < 3 * 86400
@@ -41,7 +41,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The data of {{ $labels.instance }} will fill its file system in {{ $value | humanizeDuration }}.
-          manual: docs/operations.md#the-disk-is-full
+          manual: docs/operate/operations.md#the-disk-is-full
 
       - alert: HotStuffReplicaDown
         expr: up{job=~"hotstuff.*"} == 0
@@ -49,7 +49,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is down."
-          manual: docs/operations.md#a-node-does-not-start
+          manual: docs/operate/operations.md#a-node-does-not-start
 
       - alert: HotStuffReplicaNotReady
         expr: hotstuff_ready == 0
@@ -57,7 +57,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not ready. See /readyz for the reason."
-          manual: docs/http-api.md#health-and-readiness
+          manual: docs/reference/http-api.md#health-and-readiness
 
       - alert: HotStuffReplicaBehind
         expr: max by (job) (hotstuff_executed_height offset 1m) - on (job) group_right () hotstuff_executed_height > 0
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is a minute or more behind the others, by {{ $value }} blocks."
-          manual: docs/operations.md#a-replica-stays-behind
+          manual: docs/operate/operations.md#a-replica-stays-behind
 
       - alert: HotStuffClockWrong
         expr: hotstuff_clock_difference_seconds != 0
@@ -73,7 +73,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The clock of {{ $labels.instance }} differs from those of the others by {{ $value }} s. The replica counts as faulty.
-          manual: docs/operations.md#clocks
+          manual: docs/operate/operations.md#clocks
 
       - alert: HotStuffLeadersFail
         expr: max by (job) (rate(hotstuff_views_entered_total{reason="timeoutCertificate"}[5m])) > 0.1
@@ -81,7 +81,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Leaders of {{ $labels.job }} time out {{ $value | humanize }} times per second.
-          manual: docs/operations.md#log-lines
+          manual: docs/operate/operations.md#log-lines
 
       - alert: HotStuffEvidence
         # Evidence is kept permanently, so the alert fires for one week only.
@@ -89,7 +89,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A replica of {{ $labels.job }} signed conflicting messages.
-          manual: docs/operations.md#a-replica-contradicted-itself
+          manual: docs/operate/operations.md#a-replica-contradicted-itself
 
       - alert: HotStuffCertificateEnds
         expr: hotstuff_expiry_timestamp_seconds{of=~".+Certificate"} - time() < 7 * 86400
@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A certificate of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
-          manual: docs/operations.md#change-certificates-and-tokens
+          manual: docs/operate/operations.md#change-certificates-and-tokens
 
       - alert: HotStuffGrantEnds
         expr: hotstuff_expiry_timestamp_seconds{of="gatewayGrant"} - time() < 7 * 86400
@@ -105,4 +105,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The grant of the HTTP gateway of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
-          manual: docs/operations.md#give-clients-rights
+          manual: docs/operate/operations.md#give-clients-rights

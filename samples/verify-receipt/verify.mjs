@@ -1,6 +1,6 @@
 // Checks a receipt or a proof of a value of a HotStuff.Akka chain, with nothing but node and the genesis file:
 //   node verify.mjs receipt.json genesis.json [kv|typed|other]
-// docs/cryptography.md, "Receipts" and "Proofs of values", describes the files and what is signed.
+// docs/internals/cryptography.md, "Receipts" and "Proofs of values", describes the files and what is signed.
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
@@ -136,7 +136,7 @@ const failures = {
   12: 'no room for the response',
 };
 
-// Throws unless the bytes are a request and a result of a typed service (docs/typed-format.md).
+// Throws unless the bytes are a request and a result of a typed service (docs/reference/typed-format.md).
 function readTyped(command, stored) {
   const isCommand = command[0] === 1 || command[0] === 2;
   const call = command.subarray(isCommand ? 25 : 1);

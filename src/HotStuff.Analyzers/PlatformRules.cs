@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 namespace HotStuff.Analyzers;
 
 /// <summary>
-/// Operations that look like pure functions, but depend on the processor, the operating system or the process (docs/services.md,
+/// Operations that look like pure functions, but depend on the processor, the operating system or the process (docs/build/services.md,
 /// "Determinism").
 /// </summary>
 /// <remarks>

@@ -61,7 +61,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
                 return isGone ? null : throw new HotStuffClientException(
                     ClientFailure.WrongVersion,
                     "the replicas have no change feed: they do not run the key-value store, "
-                    + "or run a version older than format 3 (see docs/compatibility.md)");
+                    + "or run a version older than format 3 (see docs/reference/compatibility.md)");
             }
 
             _hasMore = true;

@@ -1,7 +1,7 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/compatibility.md), and a chain
+/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/reference/compatibility.md), and a chain
 /// lacks it if binaries of an older format may take part in the chain. Code asks for the capability that it needs, not for the entry of the
 /// genesis file that implies it.
 /// </summary>

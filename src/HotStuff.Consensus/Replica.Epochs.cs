@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <content>The end of an epoch (docs/recovery-and-epochs.md, "Epochs").</content>
+/// <content>The end of an epoch (docs/internals/recovery-and-epochs.md, "Epochs").</content>
 public sealed partial class Replica
 {
     /// <summary>Whether the replica may sign. Non-validators only follow the state.</summary>

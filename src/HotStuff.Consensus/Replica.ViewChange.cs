@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <content>View changes (paper: NEXTVIEW interrupt; see docs/protocol.md).</content>
+/// <content>View changes (paper: NEXTVIEW interrupt; see docs/internals/protocol.md).</content>
 public sealed partial class Replica
 {
     private void Complain()

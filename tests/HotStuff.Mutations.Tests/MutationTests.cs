@@ -29,7 +29,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
         Assert.Fail($"survived: {string.Join(", ", mutant.Hunts)} found nothing");
     }
 
-    /// <summary>Asserts that the model of docs/proofs.md rejects a step of the mutant in one of its hunts.</summary>
+    /// <summary>Asserts that the model of docs/internals/proofs.md rejects a step of the mutant in one of its hunts.</summary>
     protected void Refuse(string name)
     {
         var mutant = mutants.Single(mutant => mutant.Name == name);

@@ -91,7 +91,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         var shell = folder.Shell();
         var hive = await InstallTemplatesAsync(kind);
         await shell.RunAsync("dotnet", ["new", "hotstuff-statemachine", "-o", name, .. options, .. hive]);
-        // docs/embedding.md extends the template with these files.
+        // docs/build/embedding.md extends the template with these files.
         foreach (var file in (string[])["Commands.cs", "Ledger.cs", "LedgerSnapshot.cs", "BankClient.cs"])
             File.Copy(Path.Combine(Checkout.Root, "samples/Bank", file), Path.Combine(folder.UserFolder, name, file));
         await shell.RunAsync("dotnet", "build", name);
@@ -112,7 +112,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         var hive = await InstallTemplatesAsync("tutorial");
         var start = Directory.CreateDirectory(Path.Combine(folder.UserFolder, "tutorial")).FullName;
         // Base ports end with 0, so the replica's number can follow as the last digit.
-        var page = Checkout.Read("docs/tutorial.md")
+        var page = Checkout.Read("docs/start/tutorial.md")
             .Replace("localhost:510", $"localhost:{FreePorts.BasePort() / 10}", StringComparison.Ordinal)
             .Replace("hotstuff keygen", $"hotstuff keygen --base-port {FreePorts.BasePort()}", StringComparison.Ordinal)
             .Replace("dotnet new hotstuff-service", $"dotnet new hotstuff-service {hive[0]} '{hive[1]}'", StringComparison.Ordinal);

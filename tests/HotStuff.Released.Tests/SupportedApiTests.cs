@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Keeps docs/api.md equal to the types that editors suggest.</summary>
+/// <summary>Keeps docs/reference/api.md equal to the types that editors suggest.</summary>
 public sealed class SupportedApiTests
 {
     [Fact]
@@ -17,13 +17,13 @@ public sealed class SupportedApiTests
             .ToList();
 
         var unlisted = visible.Except(listed).ToList();
-        Assert.True(unlisted.Count == 0, $"Add to docs/api.md, or hide with EditorBrowsableState.Never: {string.Join(", ", unlisted)}");
+        Assert.True(unlisted.Count == 0, $"Add to docs/reference/api.md, or hide with EditorBrowsableState.Never: {string.Join(", ", unlisted)}");
         Assert.Equal(visible.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
     // A row starts with a type and its namespace, both in backquotes.
     private static IEnumerable<string> ListedTypes() =>
-        from line in Checkout.Read("docs/api.md").Split('\n')
+        from line in Checkout.Read("docs/reference/api.md").Split('\n')
         where line.StartsWith("| `", StringComparison.Ordinal)
         let parts = line.Split('`')
         select $"{parts[3]}.{parts[1]}";

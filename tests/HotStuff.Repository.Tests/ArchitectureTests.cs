@@ -8,7 +8,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Repository.Tests;
 
-/// <summary>What docs/architecture.md promises about who may depend on what, read from the assembly and the project files.</summary>
+/// <summary>What docs/internals/architecture.md promises about who may depend on what, read from the assembly and the project files.</summary>
 public class ArchitectureTests
 {
     /// <summary>Which projects each may refer to: one way only, from the host down to the protocol.</summary>

@@ -5,10 +5,10 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Repository.Tests;
 
-/// <summary>docs/embedding.md agrees with the samples and the libraries.</summary>
+/// <summary>docs/build/embedding.md agrees with the samples and the libraries.</summary>
 public sealed partial class EmbeddingPageTests
 {
-    private static readonly string Docs = Path.Combine(Checkout.Root, "docs");
+    private static readonly string Docs = Path.Combine(Checkout.Root, "docs", "build");
     private static readonly string Page = File.ReadAllText(Path.Combine(Docs, "embedding.md"));
 
     [Fact]

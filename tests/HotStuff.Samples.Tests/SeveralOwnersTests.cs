@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Samples.Tests;
 
-/// <summary>Owners in separate folders follow docs/several-owners.md with real processes. Only public files pass between them.</summary>
+/// <summary>Owners in separate folders follow docs/deploy/several-owners.md with real processes. Only public files pass between them.</summary>
 [Trait("Run", "long")]
 public sealed class SeveralOwnersTests : IDisposable
 {

@@ -25,7 +25,7 @@ public class DiagramTests
     {
         var diagram = string.Join('\n', MermaidDiagram.Lines(Scenarios.Run(scenario, protocol), Scenarios.Replicas));
 
-        var documented = Checkout.Read($"docs/diagrams/{protocol}.md").ReplaceLineEndings("\n");
+        var documented = Checkout.Read($"docs/internals/diagrams/{protocol}.md").ReplaceLineEndings("\n");
         Assert.Contains($"```mermaid\n{diagram}\n```", documented, StringComparison.Ordinal);
     }
 }

@@ -11,7 +11,7 @@ public sealed partial class AlertTests
     public void Documentation_and_file_have_the_same_alerts()
     {
         var served = Rule().Matches(Rules).Select(Describe).ToArray();
-        var documented = Row().Matches(Checkout.Read("docs/metrics.md")).Select(Describe).ToArray();
+        var documented = Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(Describe).ToArray();
 
         Assert.NotEmpty(served);
         Assert.Equal(Rules.Split("- alert:").Length - 1, served.Length);
@@ -23,7 +23,7 @@ public sealed partial class AlertTests
     [Fact]
     public void Alerts_and_their_tests_ask_for_metrics_that_exist()
     {
-        var documented = MetricsTests.Documented(Checkout.Read("docs/metrics.md"));
+        var documented = MetricsTests.Documented(Checkout.Read("docs/reference/metrics.md"));
         var asked = MetricsTests.Asked().Matches(Rules + Checkout.Read("tests/prometheus/alerts.test.yml")).Select(match => match.Value).Distinct().ToArray();
 
         Assert.NotEmpty(asked);

@@ -19,7 +19,7 @@ public sealed partial class MetricsTests
         Assert.Throws<InvalidOperationException>(Fail);
 
         var served = Types(await server.Client.GetStringAsync("/metrics"));
-        var documented = Documented(Checkout.Read("docs/metrics.md"));
+        var documented = Documented(Checkout.Read("docs/reference/metrics.md"));
 
         Assert.Equal(documented, served);
     }
@@ -27,7 +27,7 @@ public sealed partial class MetricsTests
     [Fact]
     public async Task The_dashboard_asks_for_metrics_that_exist()
     {
-        var documented = Documented(Checkout.Read("docs/metrics.md"));
+        var documented = Documented(Checkout.Read("docs/reference/metrics.md"));
         var dashboard = Checkout.Read("docker/grafana/dashboards/hotstuff.json");
         var asked = Asked().Matches(dashboard).Select(match => match.Value).Distinct().ToArray();
 

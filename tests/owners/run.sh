@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Plays the owners of docs/several-owners.md as Unix users who cannot read each other's folders. They found a chain, run the settlement
+# Plays the owners of docs/deploy/several-owners.md as Unix users who cannot read each other's folders. They found a chain, run the settlement
 # ledger with signers and TLS, pay, verify a receipt, upgrade the ledger, admit epsilon and remove gamma. Gamma is hostile throughout.
 #
 # Needs Linux, root, curl, jq and a Release build. It creates no accounts: the users are only numbers. BASE_PORT=N sets the first of the

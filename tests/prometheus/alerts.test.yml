@@ -6,7 +6,7 @@ rule_files:
 evaluation_interval: 1m
 
 tests:
-  - name: healthy, busy, and upgraded one replica after the other, with the scrape interval of docs/metrics.md
+  - name: healthy, busy, and upgraded one replica after the other, with the scrape interval of docs/reference/metrics.md
     interval: 15s
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x40 0x7 1x400' }

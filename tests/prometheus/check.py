@@ -46,7 +46,7 @@ for target in targets:
     holds(f"{target['scrapeUrl']} is up", target["health"] == "up", target["lastError"])
 holds(f"there are {REPLICAS} targets", len(targets) == REPLICAS, f"{len(targets)}")
 
-text = (ROOT / "docs" / "metrics.md").read_text()
+text = (ROOT / "docs" / "reference" / "metrics.md").read_text()
 documented = re.findall(r"^\| `([a-z0-9_]+)` \| (gauge|counter|histogram) \|", text, re.MULTILINE)
 types = ask("metadata")
 names = set()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
-# docs/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
+# docs/operate/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
 #     tests/released/run.sh            every release, all replicas, with epoch changes
 #     tests/released/run.sh --short    the latest release, one replica: a minute

@@ -126,7 +126,7 @@ internal sealed record ReceiptContent(
 internal sealed record ReceiptSignature(
     ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature);
 
-/// <summary>The file of a <see cref="Receipt"/> (docs/cryptography.md, "Receipts").</summary>
+/// <summary>The file of a <see cref="Receipt"/> (docs/internals/cryptography.md, "Receipts").</summary>
 internal static class ReceiptFile
 {
     public const string Proves = "command";

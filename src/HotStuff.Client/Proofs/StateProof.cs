@@ -77,7 +77,7 @@ public sealed class ProvenValue
     public IReadOnlyList<ReplicaId> Signers => [.. Proof.Content.Signatures.Select(signed => signed.Replica).Order()];
 }
 
-/// <summary>The file of a <see cref="StateProof"/> (docs/cryptography.md, "Proofs of values").</summary>
+/// <summary>The file of a <see cref="StateProof"/> (docs/internals/cryptography.md, "Proofs of values").</summary>
 internal static class StateProofFile
 {
     public const string Proves = "value";

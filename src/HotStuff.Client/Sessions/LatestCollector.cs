@@ -3,7 +3,7 @@ using HotStuff.ClientProtocol;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Collects the replies to a linearizable query (docs/reads.md, proofs/Reads.dfy).</summary>
+/// <summary>Collects the replies to a linearizable query (docs/internals/reads.md, proofs/Reads.dfy).</summary>
 /// <remarks>
 /// Every quorum has an honest replica whose answer is up to date. So a result of f+1 replicas is accepted once each member of a quorum has
 /// either given that result, or answered from a state that is no later than theirs.

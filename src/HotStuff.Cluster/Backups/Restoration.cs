@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Fills the empty stores of a replica from a <see cref="Backup"/> (docs/backup.md).</summary>
+/// <summary>Fills the empty stores of a replica from a <see cref="Backup"/> (docs/operate/backup.md).</summary>
 internal sealed class Restoration(Backup backup)
 {
     private const string Staging = "restoring";

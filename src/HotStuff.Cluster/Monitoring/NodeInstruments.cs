@@ -6,7 +6,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Instruments of the meter <c>HotStuff</c> that record each event, labelled by <c>replica</c>. They do no work without a listener. See
-/// docs/metrics.md.
+/// docs/reference/metrics.md.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class NodeInstruments

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What an operator can list (docs/inspect.md).</summary>
+/// <summary>What an operator can list (docs/operate/inspect.md).</summary>
 internal enum InspectedView
 {
     Tables,

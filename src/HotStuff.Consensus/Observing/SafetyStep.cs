@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/proofs.md).</summary>
+/// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/internals/proofs.md).</summary>
 internal abstract record SafetyStep(Epoch Epoch)
 {
     /// <summary>

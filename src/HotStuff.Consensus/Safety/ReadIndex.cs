@@ -2,7 +2,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>
 /// The height that a replica must execute before it answers a linearizable query. It covers every command that may have been committed
-/// with this replica's vote (docs/reads.md, proofs/Reads.dfy).
+/// with this replica's vote (docs/internals/reads.md, proofs/Reads.dfy).
 /// </summary>
 internal readonly record struct ReadIndex(Epoch Epoch, Height Height)
 {

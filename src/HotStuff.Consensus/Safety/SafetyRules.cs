@@ -5,7 +5,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>The only signer of votes, complaints, proposals, statuses and end shares.</summary>
 /// <remarks>
-/// <see cref="Decisions"/> is compiled from the Dafny proofs (docs/proofs.md), which assume at most f Byzantine replicas.
+/// <see cref="Decisions"/> is compiled from the Dafny proofs (docs/internals/proofs.md), which assume at most f Byzantine replicas.
 /// <para>
 /// Theorem 1: a view certifies at most one block.
 /// 1. Two QCs of one view and phase share n-2f > f signers, so one is honest.

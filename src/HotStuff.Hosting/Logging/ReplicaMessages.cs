@@ -59,7 +59,7 @@ internal static partial class ReplicaMessages
         20,
         LogLevel.Warning,
         "this program compares text by the operating system's rules, so replicas on different machines can diverge: "
-        + "set InvariantGlobalization to true in the project file (docs/services.md, \"Determinism\")")]
+        + "set InvariantGlobalization to true in the project file (docs/build/services.md, \"Determinism\")")]
     public static partial void GlobalizationVaries(this ILogger log);
 
     [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]

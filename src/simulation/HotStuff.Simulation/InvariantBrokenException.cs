@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace HotStuff.Simulation;
 
-/// <summary>An invariant of docs/protocol.md does not hold. The message starts with its name.</summary>
+/// <summary>An invariant of docs/internals/protocol.md does not hold. The message starts with its name.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantBrokenException : Exception
 {

@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Checks the invariants of docs/protocol.md after every step and before every effect. The violating step throws
+/// Checks the invariants of docs/internals/protocol.md after every step and before every effect. The violating step throws
 /// <see cref="InvariantBrokenException"/>. Signatures and commits are remembered across restarts and disk losses.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -50,7 +50,7 @@ public sealed class Invariants
     /// <summary>Steps checked.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Honest steps replayed through the model of docs/proofs.md.</summary>
+    /// <summary>Honest steps replayed through the model of docs/internals/proofs.md.</summary>
     public long ModelSteps => _model.Steps;
 
     /// <summary>Whether replay stopped because faults exceeded the model's assumptions.</summary>
@@ -461,10 +461,10 @@ public sealed class Invariants
 [Flags]
 internal enum Judges
 {
-    /// <summary>The invariants of docs/protocol.md.</summary>
+    /// <summary>The invariants of docs/internals/protocol.md.</summary>
     Invariants = 1,
 
-    /// <summary>The model of docs/proofs.md.</summary>
+    /// <summary>The model of docs/internals/proofs.md.</summary>
     Model = 2,
 
     Both = Invariants | Model,

@@ -4,7 +4,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The result of replaying recorded steps through the model of docs/proofs.md.</summary>
+/// <summary>The result of replaying recorded steps through the model of docs/internals/proofs.md.</summary>
 /// <param name="Replicas">Replicas with a recording.</param>
 /// <param name="Steps">Accepted steps.</param>
 /// <param name="Unknown">Steps skipped after faults exceeded the model's assumptions.</param>

@@ -38,7 +38,7 @@ public sealed class HeadlineTests
 
     [Fact]
     public void The_readme_and_the_performance_page_have_the_same_table() =>
-        Assert.Equal(SectionOf("docs/performance.md"), SectionOf("README.md"));
+        Assert.Equal(SectionOf("docs/operate/performance.md"), SectionOf("README.md"));
 
     private static string SectionOf(string page) => Checkout.Read(page).Split("<!-- comparison -->")[1].Split("<!-- end of")[0];
 }

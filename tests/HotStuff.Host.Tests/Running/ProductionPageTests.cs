@@ -4,11 +4,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Runs the commands of docs/production.md verbatim, except for the ports, because other tests run in parallel.</summary>
+/// <summary>Runs the commands of docs/deploy/production.md verbatim, except for the ports, because other tests run in parallel.</summary>
 [Trait("Run", "long")]
 public sealed partial class ProductionPageTests
 {
-    private static readonly string Page = Checkout.Read("docs/production.md");
+    private static readonly string Page = Checkout.Read("docs/deploy/production.md");
 
     [LinuxFact]
     public async Task The_commands_of_the_page_make_a_cluster_that_takes_commands_and_refuses_strangers()

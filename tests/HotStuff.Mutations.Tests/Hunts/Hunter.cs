@@ -10,7 +10,7 @@ public static class Hunter
     /// </summary>
     public static string? Run(int mutant, string hunt) => Judge(mutant, hunt, Judges.Invariants);
 
-    /// <summary>The same with the model of docs/proofs.md as the only judge: checks whether it rejects a step.</summary>
+    /// <summary>The same with the model of docs/internals/proofs.md as the only judge: checks whether it rejects a step.</summary>
     public static string? Replay(int mutant, string hunt) =>
         Judge(mutant, hunt, Judges.Model) is { } found && found.StartsWith("ModelStep:", StringComparison.Ordinal) ? found : null;
 

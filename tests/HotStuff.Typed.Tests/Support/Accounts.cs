@@ -1,6 +1,6 @@
 namespace HotStuff.Typed.Tests.Members;
 
-// The example of docs/rights.md.
+// The example of docs/build/rights.md.
 public sealed record Open(string Account) : ICommand;
 public sealed record Pay(string From, string To, long Cents) : ICommand<Payment>;
 public sealed record Balance(string Account) : IQuery<long>;

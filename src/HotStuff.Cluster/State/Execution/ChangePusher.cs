@@ -6,7 +6,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Reads the pages for subscriptions on the executor's thread, and passes them to the gateway (docs/reads.md).</summary>
+/// <summary>Reads the pages for subscriptions on the executor's thread, and passes them to the gateway (docs/internals/reads.md).</summary>
 /// <remarks>
 /// A page takes credit and its fair turn like a query. In every unusual case the replica declines, and the client asks with a query.
 /// </remarks>

@@ -128,7 +128,7 @@ internal static class GenesisFile
 
     /// <summary>
     /// Adds <c>blocks</c>, <c>checkpoints</c>, <c>typedFormat</c> and <c>clients</c> only if the chain uses them, because binaries reject
-    /// unknown keys. docs/compatibility.md says which data format knows which key.
+    /// unknown keys. docs/reference/compatibility.md says which data format knows which key.
     /// </summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {

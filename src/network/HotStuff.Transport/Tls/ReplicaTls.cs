@@ -39,7 +39,7 @@ internal static class ReplicaTls
     {
         var why = problem.GetBaseException().Message;
         return OperatingSystem.IsMacOS() || (OperatingSystem.IsWindows() && !OperatingSystem.IsWindowsVersionAtLeast(10, 0, 20348))
-            ? $"{why} (replicas of 0.1.1 require TLS 1.3, which .NET does not support on this system; see docs/compatibility.md)"
+            ? $"{why} (replicas of 0.1.1 require TLS 1.3, which .NET does not support on this system; see docs/reference/compatibility.md)"
             : why;
     }
 

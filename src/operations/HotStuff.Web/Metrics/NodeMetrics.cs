@@ -8,7 +8,7 @@ using HotStuff.Storage;
 namespace HotStuff.Web;
 
 /// <summary>
-/// A node's observable instruments (docs/metrics.md). Status values date from the last <see cref="RefreshAsync"/>, and are absent while the
+/// A node's observable instruments (docs/reference/metrics.md). Status values date from the last <see cref="RefreshAsync"/>, and are absent while the
 /// replica does not answer.
 /// </summary>
 internal sealed class NodeMetrics : IDisposable

@@ -129,7 +129,7 @@ export class Narration {
       this.#say(o.at, ROUTINE, `${nameOf(o.replica)} has ${this.#quorum()} ${inPhase(o.phase)}votes for block ${short(o.block)} of view ${o.view}, and combines them into a ${inPhase(o.phase) || 'quorum '}certificate.`);
       return;
     }
-    // Each complaint carries its sender's last vote (docs/protocol.md, modification 3).
+    // Each complaint carries its sender's last vote (docs/internals/protocol.md, modification 3).
     const open = this.changes.items.findLast((change) => change.view === view.number);
     if (open) open.to = Math.min(open.to, o.at);
     const instead = view.collector == null || view.collector === o.replica ? '' : ` that ${nameOf(view.collector)} did not`;

@@ -46,7 +46,7 @@ internal sealed record NodeViolation(string Check, string What, TimeSpan At, Exc
     public override string ToString() => $"{Check}: {What}";
 }
 
-/// <summary>The names of the checks, which docs/testing.md explains.</summary>
+/// <summary>The names of the checks, which docs/internals/testing.md explains.</summary>
 internal static class Checks
 {
     public const string OneChain = nameof(OneChain);

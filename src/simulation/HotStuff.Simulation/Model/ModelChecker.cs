@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Model;
 
-/// <summary>Replays honest replicas' steps through the model of docs/proofs.md. A rejected step violates ModelStep.</summary>
+/// <summary>Replays honest replicas' steps through the model of docs/internals/proofs.md. A rejected step violates ModelStep.</summary>
 internal sealed class ModelChecker
 {
     private readonly SimulatedCluster _cluster;

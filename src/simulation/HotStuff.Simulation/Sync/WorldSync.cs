@@ -9,7 +9,7 @@ namespace HotStuff.Simulation;
 internal sealed class WorldSync
 {
     // Each faulty peer may cost one timeout in each of a fetch's six stages: descent, ranges, survey, manifest, chunks, and the descent
-    // after the snapshot (docs/recovery-and-epochs.md, "Catching up").
+    // after the snapshot (docs/internals/recovery-and-epochs.md, "Catching up").
     private const int TimeoutsPerFaulty = 6;
 
     // After four losses before GST, a request to an honest peer takes this number of timeouts to expire.

@@ -69,7 +69,7 @@ public sealed class WorldCounters
     /// <summary>The maximum number of views from submission or GST until all honest replicas executed a command.</summary>
     public long MostViewsToExecute { get; set; }
 
-    /// <summary>Honest steps replayed through the model of docs/proofs.md.</summary>
+    /// <summary>Honest steps replayed through the model of docs/internals/proofs.md.</summary>
     public long ModelSteps { get; set; }
 
     /// <summary>Runs where replay stopped because faults exceeded the model's assumptions.</summary>
