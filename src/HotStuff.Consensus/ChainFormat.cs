@@ -1,9 +1,9 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/reference/compatibility.md), and a chain
-/// lacks it if binaries of an older format may take part in the chain. Code asks for the capability that it needs, not for the entry of the
-/// genesis file that implies it.
+/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/reference/compatibility.md), and a
+/// chain lacks it if binaries of an older format may take part in the chain. Code asks for the capability that it needs, not for the entry
+/// of the genesis file that implies it.
 /// </summary>
 /// <param name="signedCommands">Whether the genesis file has a <c>clients</c> entry, which format 1 rejects.</param>
 /// <param name="batchDigests">Whether the genesis file has a <c>blocks</c> entry, which formats 1 and 2 reject.</param>

@@ -5,7 +5,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Collects the pages that replicas push, and accepts each once f+1 have signed it (docs/internals/reads.md). Thread-safe.</summary>
+/// <summary>
+/// Collects the pages that replicas push, and accepts each once f+1 have signed it (docs/internals/reads.md). Thread-safe.
+/// </summary>
 /// <remarks>Honest replicas push the same sequence of pages: each names the height of the one before.</remarks>
 internal sealed class Subscription(EpochLinks replicas, Subscribe request, ClientId client, HostRuntime runtime)
 {

@@ -7,7 +7,9 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>An audit of archives (docs/operate/audit.md). It fails with a <see cref="StoreException"/> that names the first bad block.</summary>
+/// <summary>
+/// An audit of archives (docs/operate/audit.md). It fails with a <see cref="StoreException"/> that names the first bad block.
+/// </summary>
 internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archives) : OfflinePlan(GenesisFile)
 {
     /// <summary>The backup after whose last committed block the audit begins; null to begin at genesis.</summary>

@@ -12,7 +12,8 @@ using HotStuff.Sync;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Starts and connects the node's actors (docs/internals/architecture.md, "Inside a replica"), and owns the state and counters that they share.
+/// Starts and connects the node's actors (docs/internals/architecture.md, "Inside a replica"), and owns the state and counters that they
+/// share.
 /// </summary>
 internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedNode opened) : IDisposable
 {

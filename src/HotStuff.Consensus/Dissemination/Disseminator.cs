@@ -1,9 +1,9 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Lets gateways send their clients' batches to all replicas, so that proposals need only refer to them (docs/deploy/wide-networks.md). This only
-/// shortens messages: a replica still votes only for a complete, verified block. There is one instance for each epoch in which the replica
-/// is a validator.
+/// Lets gateways send their clients' batches to all replicas, so that proposals need only refer to them (docs/deploy/wide-networks.md).
+/// This only shortens messages: a replica still votes only for a complete, verified block. There is one instance for each epoch in which
+/// the replica is a validator.
 /// </summary>
 internal sealed class Disseminator
 {

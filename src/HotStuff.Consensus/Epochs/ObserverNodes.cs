@@ -3,8 +3,9 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The peers that a replica treats as observers: nodes that follow the chain and never vote (docs/internals/recovery-and-epochs.md, "Observers").
-/// Together they get the resources of one other peer. They have nothing to do with <see cref="Observer"/>, which records events.
+/// The peers that a replica treats as observers: nodes that follow the chain and never vote (docs/internals/recovery-and-epochs.md,
+/// "Observers"). Together they get the resources of one other peer. They have nothing to do with <see cref="Observer"/>, which records
+/// events.
 /// </summary>
 /// <param name="all">Includes removed observers, whose messages may still arrive.</param>
 /// <param name="count">The number of observers in the latest epoch.</param>

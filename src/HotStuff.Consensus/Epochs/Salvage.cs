@@ -3,8 +3,8 @@ using System.ComponentModel;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Operator decision after too many replicas lost their records (docs/internals/recovery-and-epochs.md, "Salvage"). Replicas skip to a far view
-/// and order the epoch change that carries the decision.
+/// Operator decision after too many replicas lost their records (docs/internals/recovery-and-epochs.md, "Salvage"). Replicas skip to a far
+/// view and order the epoch change that carries the decision.
 /// </summary>
 /// <param name="View">View to resume in. It is a timestamp, so later decisions rank higher.</param>
 /// <param name="From">QC to resume from, unless enough replicas know a later one.</param>

@@ -1,7 +1,8 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Collects recovery responses (docs/internals/recovery-and-epochs.md, "Recovery after a start"). Votes and proposals wait for its completion.
+/// Collects recovery responses (docs/internals/recovery-and-epochs.md, "Recovery after a start"). Votes and proposals wait for its
+/// completion.
 /// </summary>
 /// <remarks>
 /// <para>

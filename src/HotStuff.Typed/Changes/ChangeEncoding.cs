@@ -13,7 +13,9 @@ internal enum ChangeCause : byte
     VersionStart = 2,
 }
 
-/// <summary>The stored form of a change in both typed formats (docs/reference/typed-format.md). A feed that was migrated contains both.</summary>
+/// <summary>
+/// The stored form of a change in both typed formats (docs/reference/typed-format.md). A feed that was migrated contains both.
+/// </summary>
 internal sealed class ChangeEncoding(Declarations declarations)
 {
     /// <summary>A migration may rewrite a whole state, which no subscriber could receive as one change.</summary>

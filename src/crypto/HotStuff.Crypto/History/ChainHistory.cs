@@ -4,7 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Decides whether something certified belongs to this chain's history (docs/internals/recovery-and-epochs.md, "One history"). Pure and thread-safe.
+/// Decides whether something certified belongs to this chain's history (docs/internals/recovery-and-epochs.md, "One history"). Pure and
+/// thread-safe.
 /// </summary>
 /// <remarks>
 /// Signatures alone decide only in the latest known epoch. In an epoch that has ended, a salvage may have abandoned certified blocks, and

@@ -8,8 +8,8 @@ using HotStuff.Storage;
 namespace HotStuff.Web;
 
 /// <summary>
-/// A node's observable instruments (docs/reference/metrics.md). Status values date from the last <see cref="RefreshAsync"/>, and are absent while the
-/// replica does not answer.
+/// A node's observable instruments (docs/reference/metrics.md). Status values date from the last <see cref="RefreshAsync"/>, and are absent
+/// while the replica does not answer.
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {
