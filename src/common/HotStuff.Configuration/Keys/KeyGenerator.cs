@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -5,7 +6,35 @@ namespace HotStuff.Crypto;
 /// <summary>Generates the keys of a new chain.</summary>
 public static class KeyGenerator
 {
-    /// <summary>Generates all keys and the genesis of a chain with signed commands.</summary>
+    /// <summary>Generates the genesis and all keys of a new chain, as <c>hotstuff keygen</c> does.</summary>
+    /// <param name="chain">The chain's name.</param>
+    /// <param name="replicas">The number of validators, 1 to <see cref="Committee.MaxSize"/>.</param>
+    /// <param name="options">The protocol, signatures and limits; null means <see cref="ChainOptions.Default"/>.</param>
+    /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
+    /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid, or its commands are unsigned.</exception>
+    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Create(
+        string chain,
+        int replicas,
+        ChainOptions? options = null,
+        Func<int, ReplicaAddress>? address = null,
+        Func<int, byte[]>? secret = null)
+    {
+        options ??= ChainOptions.Default;
+        if (!options.Limits.SignedCommands)
+        {
+            throw new ConfigurationProblemException(
+                "the limits have unsigned commands, which any replica could forge; "
+                + "write ChainOptions.Default.Limits with { ... } instead of new ProtocolLimits { ... }");
+        }
+
+        return Generate(chain, replicas, address, options.Limits, options.Protocol, options.Leaders, options.Signatures, secret);
+    }
+
+    /// <summary>
+    /// Generates a chain with signed commands, by default in older formats: block version 2, full snapshots and typed format 1.
+    /// Use <see cref="Create"/> for new chains.
+    /// </summary>
     /// <param name="chain">The chain's name.</param>
     /// <param name="replicas">The number of validators, 1 to <see cref="Committee.MaxSize"/>.</param>
     /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
@@ -15,6 +44,7 @@ public static class KeyGenerator
     /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
     /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
         string chain,
         int replicas,
@@ -31,6 +61,7 @@ public static class KeyGenerator
     /// Without signatures, any replica can forge client commands.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
         string chain,
         int replicas,
