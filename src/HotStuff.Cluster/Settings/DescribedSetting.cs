@@ -11,6 +11,10 @@ internal sealed record DescribedSetting(string Key, string Default, IReadOnlyLis
 {
     public static IReadOnlyList<string> Introduction() => [.. Lines().TakeWhile(line => line.StartsWith('#'))];
 
+    /// <summary>The comment at the end of the reference, which describes units, substitutions and environment variables.</summary>
+    public static IReadOnlyList<string> Syntax() =>
+        [.. Lines().Reverse().TakeWhile(line => line is not "}").Where(line => line.StartsWith('#')).Reverse()];
+
     /// <summary>All settings, in the order of the reference.</summary>
     public static IEnumerable<DescribedSetting> All()
     {

@@ -174,6 +174,13 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Fact]
+    public void The_reference_starts_with_the_essential_settings_and_ends_with_the_syntax()
+    {
+        Assert.Equal("genesis-file key-file data-directory", string.Join(' ', DescribedSetting.All().Take(3).Select(s => s.Key.Split('.')[1])));
+        Assert.StartsWith("# You can also set every key with an environment variable.", DescribedSetting.Syntax()[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_settings_are_listed_as_the_reference_has_them()
     {
         var listed = DescribedSetting.All().ToList();

@@ -36,6 +36,8 @@ internal sealed class SettingsCommand : HostCommand
             Write([.. setting.Comment, $"{setting.Key} = {setting.Default}"]);
         }
 
+        if (text.Length == 0)
+            Write(DescribedSetting.Syntax());
         return Task.FromResult(ExitCode.Ok);
     }
 
