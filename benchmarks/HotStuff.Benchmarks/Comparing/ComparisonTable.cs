@@ -13,13 +13,15 @@ internal sealed class ComparisonTable(string rival = "etcd")
     public void Add(string row, double ours, double? theirs = null)
     {
         _rounds.Add((row, ours, theirs));
-        Console.Error.WriteLine($"{row}: {Format([ours])}{(theirs is null ? "" : $", {rival} {Format([theirs])}")}");
+        Console.Error.WriteLine($"{row}: {Format(ours)}{(theirs is null ? "" : $", {rival} {Format(theirs)}")}");
     }
 
     public string ToMarkdown() => $"| | HotStuff.Akka | {rival} | ratio | rounds |\n|---|---|---|---|---|\n" + string.Concat(
-        _rounds.GroupBy(round => round.Row, StringComparer.Ordinal).OrderByDescending(row => row.Count()).Select(row =>
-            $"| {row.Key} | {Format(row.Select(round => (double?)round.Ours))} | {Format(row.Select(round => round.Theirs))} "
-            + $"| {Format(row.Select(round => round.Ours / round.Theirs))} | {row.Count()} |\n"));
+        from row in _rounds.GroupBy(round => round.Row, StringComparer.Ordinal)
+        orderby row.Count() descending
+        let ours = Median(row.Select(round => (double?)round.Ours))
+        let theirs = Median(row.Select(round => round.Theirs))
+        select $"| {row.Key} | {Format(ours)} | {Format(theirs)} | {Format(ours / theirs)} | {row.Count()} |\n");
 
     /// <summary>Replaces the text between the markers, or appends it with markers.</summary>
     public void WriteTo(string file, string caption)
@@ -29,11 +31,15 @@ internal sealed class ComparisonTable(string rival = "etcd")
         File.WriteAllText(file, $"{before}{Begin}\n{ToMarkdown()}\n{caption}\n{End}{after}");
     }
 
-    private static string Format(IEnumerable<double?> values) => values.OfType<double>().ToList() is { Count: > 0 } known
-        ? Loads.Median(known) switch
-        {
-            >= 1000 and var median => (Math.Round(median / 10) * 10).ToString("N0", CultureInfo.InvariantCulture),
-            var median => median.ToString(median >= 100 ? "0" : median >= 10 ? "0.0" : "0.00", CultureInfo.InvariantCulture),
-        }
-        : "";
+    /// <summary>The median, rounded as it is printed, so that a reader gets the same ratio from the columns.</summary>
+    private static double? Median(IEnumerable<double?> values) => values.OfType<double>().ToList() is { Count: > 0 } known
+        ? double.Parse(Format(Loads.Median(known)), CultureInfo.InvariantCulture)
+        : null;
+
+    private static string Format(double? value) => value switch
+    {
+        null => "",
+        >= 1000 => (Math.Round(value.Value / 10) * 10).ToString("N0", CultureInfo.InvariantCulture),
+        _ => value.Value.ToString(value >= 100 ? "0" : value >= 10 ? "0.0" : "0.00", CultureInfo.InvariantCulture),
+    };
 }
