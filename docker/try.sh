@@ -1,6 +1,6 @@
 #!/bin/bash
 # Tests the Compose file with real containers. It starts the cluster, then kills, disconnects, pauses and stops seeds and replicas under
-# load, and checks that the cluster behaves as docs/operate/operations.md describes.
+# load, and checks that the cluster behaves as docs/start/compose.md describes.
 #   docker/try.sh                      with Docker
 #   ENGINE=podman COMPOSE=podman-compose docker/try.sh
 # Without a container engine, it prints a message and exits with 0. At the end it removes the containers and volumes that it created.

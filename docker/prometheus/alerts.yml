@@ -10,7 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No replica of {{ $labels.job }} is ready. Clients get no responses.
-          manual: docs/operate/operations.md#nothing-is-committed
+          manual: docs/operate/troubleshooting.md#nothing-is-committed
 
       - alert: HotStuffNothingCommitted
         expr: max by (job) (rate(hotstuff_commands_total[3m])) == 0 and max by (job) (min_over_time(hotstuff_pending_commands[3m])) > 0
@@ -18,14 +18,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Commands are waiting in {{ $labels.job }}, but nothing is being committed.
-          manual: docs/operate/operations.md#nothing-is-committed
+          manual: docs/operate/troubleshooting.md#nothing-is-committed
 
       - alert: HotStuffReplicaDiverged
         expr: hotstuff_diverged_height > 0
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
-          manual: docs/operate/operations.md#the-state-machine-is-not-deterministic
+          manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
 
       - alert: HotStuffDiskFull
         expr: hotstuff_data_free_bytes < 1e9 or hotstuff_data_free_bytes < hotstuff_data_directory_bytes / 2
@@ -33,7 +33,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The file system with the data of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The other replicas write the same amount.
-          manual: docs/operate/operations.md#the-disk-is-full
+          manual: docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: HotStuffDiskFills
         expr: hotstuff_data_free_bytes / (deriv(hotstuff_data_directory_bytes[6h]) > 0) < 3 * 86400
@@ -41,7 +41,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The data of {{ $labels.instance }} will fill its file system in {{ $value | humanizeDuration }}.
-          manual: docs/operate/operations.md#the-disk-is-full
+          manual: docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: HotStuffReplicaDown
         expr: up{job=~"hotstuff.*"} == 0
@@ -49,7 +49,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is down."
-          manual: docs/operate/operations.md#a-node-does-not-start
+          manual: docs/operate/troubleshooting.md#a-node-does-not-start
 
       - alert: HotStuffReplicaNotReady
         expr: hotstuff_ready == 0
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is a minute or more behind the others, by {{ $value }} blocks."
-          manual: docs/operate/operations.md#a-replica-stays-behind
+          manual: docs/operate/troubleshooting.md#a-replica-stays-behind
 
       - alert: HotStuffClockWrong
         expr: hotstuff_clock_difference_seconds != 0
@@ -81,7 +81,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Leaders of {{ $labels.job }} time out {{ $value | humanize }} times per second.
-          manual: docs/operate/operations.md#log-lines
+          manual: docs/operate/monitoring.md#log-lines
 
       - alert: HotStuffEvidence
         # Evidence is kept permanently, so the alert fires for one week only.
@@ -89,7 +89,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A replica of {{ $labels.job }} signed conflicting messages.
-          manual: docs/operate/operations.md#a-replica-contradicted-itself
+          manual: docs/operate/troubleshooting.md#a-replica-contradicted-itself
 
       - alert: HotStuffCertificateEnds
         expr: hotstuff_expiry_timestamp_seconds{of=~".+Certificate"} - time() < 7 * 86400
@@ -105,4 +105,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The grant of the HTTP gateway of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
-          manual: docs/operate/operations.md#give-clients-rights
+          manual: docs/build/rights.md#give-clients-rights

@@ -36,7 +36,7 @@ internal sealed class StatusCommand : HostCommand
         {
             throw new ProblemException(
                 string.Join(", ", diverged.Select(status => $"{status.Replica} diverged at block {status.DivergedAt!.Value.Number}"))
-                + ": see \"The state machine is not deterministic\" in docs/operate/operations.md");
+                + ": see \"The state machine is not deterministic\" in docs/operate/troubleshooting.md");
         }
 
         var reachable = answers.OfType<NodeStatus>().Count();
