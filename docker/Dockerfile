@@ -14,7 +14,7 @@ RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=$LABORATORY -a ${T
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
-COPY docker/healthcheck docker/pbm /usr/local/bin/
+COPY docker/healthcheck docker/joined docker/pbm /usr/local/bin/
 RUN ln -s /app/hotstuff /usr/local/bin/hotstuff && mkdir /data /keys && chown app:app /data /keys
 USER app
 # Blocks, snapshots and the safety record.

@@ -1,13 +1,6 @@
 # A cluster in containers: two seeds of the management cluster, four replicas, and optionally a client, Prometheus and Grafana.
 # Keys are generated once, and each replica mounts only its own. The live page of replica N is on port 1808N of the host's loopback.
-#   cd docker
-#   docker compose up -d --build
-#   docker compose exec replica-1 pbm cluster show
-#   docker compose exec replica-1 hotstuff kv put colour green --genesis /keys/genesis.json
-#   docker compose kill replica-2
-#   docker compose run --rm client
-#   docker compose up -d prometheus grafana
-#   docker compose down            (add -v to remove keys and data too; never remove only one of the two)
+# Start it with "docker compose up --build --wait", and continue with docs/start/compose.md.
 name: hotstuff
 
 # The service "keys" builds this image for the seeds and replicas.
@@ -25,6 +18,12 @@ x-environment: &environment
   HOTSTUFF__HTTP__HOST: 0.0.0.0
   HOTSTUFF__HTTP__TOKEN_FILE: /keys/http.token
 
+# "up --wait" returns when these checks pass. A container that fails them is only marked as unhealthy, and is not restarted.
+x-readiness: &readiness
+  interval: 5s
+  timeout: 30s
+  start_period: 3m
+
 x-seed: &seed
   <<: *image
   environment:
@@ -35,7 +34,8 @@ x-seed: &seed
       condition: service_completed_successfully
   volumes: ["members:/members:ro"]
   healthcheck:
-    disable: true
+    <<: *readiness
+    test: joined
   restart: unless-stopped
 
 x-replica: &replica
@@ -46,6 +46,9 @@ x-replica: &replica
       condition: service_completed_successfully
     seed-1:
       condition: service_started
+  healthcheck:
+    <<: *readiness
+    test: healthcheck /readyz && joined
   stop_grace_period: 15s
   restart: unless-stopped
 
@@ -114,7 +117,7 @@ services:
     ports: ["127.0.0.1:18083:8080"]
     volumes: ["key-3:/keys", "data-3:/data"]
 
-  # Replaces another replica. See docs/operate/operations.md, "Start a cluster in containers".
+  # Replaces another replica. See docs/start/compose.md, "Replace a replica".
   replica-4:
     <<: *replica
     profiles: ["replacement"]
