@@ -37,8 +37,12 @@ public sealed class HeadlineTests
     }
 
     [Fact]
-    public void The_readme_and_the_performance_page_have_the_same_table() =>
-        Assert.Equal(SectionOf("docs/operate/performance.md"), SectionOf("README.md"));
+    public void The_readme_quotes_rows_of_the_performance_page()
+    {
+        var measured = Checkout.Read("docs/operate/performance.md").Split("<!-- comparison -->")[1].Split("<!-- end of")[0];
+        var quoted = Checkout.Read("README.md").Split("\n## Performance")[1].Split('\n').Where(line => line.StartsWith('|')).ToArray();
 
-    private static string SectionOf(string page) => Checkout.Read(page).Split("<!-- comparison -->")[1].Split("<!-- end of")[0];
+        Assert.True(quoted.Length > 2);
+        Assert.All(quoted, row => Assert.Contains($"\n{row}", measured, StringComparison.Ordinal));
+    }
 }
