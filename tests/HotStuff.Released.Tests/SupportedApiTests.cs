@@ -21,12 +21,13 @@ public sealed class SupportedApiTests
         Assert.Equal(visible.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
-    // A row starts with a type and its namespace, both in backquotes.
+    // A row has a task, and then a namespace and its types, each in backquotes.
     private static IEnumerable<string> ListedTypes() =>
         from line in Checkout.Read("docs/reference/api.md").Split('\n')
-        where line.StartsWith("| `", StringComparison.Ordinal)
-        let parts = line.Split('`')
-        select $"{parts[3]}.{parts[1]}";
+        where line.StartsWith('|')
+        let names = line.Split('`').Where((_, index) => index % 2 == 1).ToArray()
+        from type in names.Skip(1)
+        select $"{names[0]}.{type}";
 
     // Only the compiler loads the analyzers.
     private static IEnumerable<Assembly> Libraries() =>

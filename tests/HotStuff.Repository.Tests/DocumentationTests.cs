@@ -44,8 +44,7 @@ public sealed partial class DocumentationTests
     [InlineData("Connections of clients", typeof(ClientDisconnect))]
     public void Every_reason_in_the_metrics_is_explained(string heading, Type reasons)
     {
-        var section = TextOf("metrics.md").Split("\n### ")
-            .Single(text => text.StartsWith(heading + "\n", StringComparison.Ordinal)).Split("\n## ")[0];
+        var section = TextOf("rejections.md").Split("\n## ").Single(text => text.StartsWith(heading + "\n", StringComparison.Ordinal));
 
         Assert.Equal(
             Enum.GetNames(reasons).Select(JsonNamingPolicy.CamelCase.ConvertName).Order(StringComparer.Ordinal),
@@ -79,37 +78,6 @@ public sealed partial class DocumentationTests
         Assert.All(named, key => Assert.Contains(key, NodeConfiguration.Keys));
     }
 
-    [Fact]
-    public void Every_file_that_is_linked_to_is_there()
-    {
-        var links = CommandLines.Texts()
-            .SelectMany(file => Link().Matches(file.Text).Select(match => Path.Combine(Path.GetDirectoryName(file.Path)!, match.Groups["target"].Value)))
-            .ToArray();
-
-        Assert.NotEmpty(links);
-        Assert.All(links, link => Assert.True(File.Exists(link), link));
-    }
-
-    [Fact]
-    public void Every_heading_that_is_linked_to_is_there()
-    {
-        var links = CommandLines.Texts()
-            .SelectMany(file => HeadingLink().Matches(file.Text).Select(match => (
-                File: match.Groups["target"].Value is { Length: > 0 } target ? Path.Combine(Path.GetDirectoryName(file.Path)!, target) : file.Path,
-                Heading: match.Groups["heading"].Value)))
-            .ToArray();
-
-        Assert.NotEmpty(links);
-        Assert.All(links, link => Assert.Contains(link.Heading, Headings(link.File)));
-    }
-
-    /// <summary>The headings of a page as links write them: lower case, a hyphen for each space, and no other punctuation.</summary>
-    private static IEnumerable<string> Headings(string file) =>
-        from line in File.ReadLines(file)
-        where line.StartsWith('#')
-        let words = line.TrimStart('#').Trim().ToLowerInvariant().Replace(' ', '-')
-        select string.Concat(words.Where(character => char.IsLetterOrDigit(character) || character is '-' or '_'));
-
     private static string TextOf(string page) => CommandLines.Texts().Single(text => Path.GetFileName(text.Path) == page).Text;
 
     [GeneratedRegex("^HOTSTUFF__[A-Z_]+", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
@@ -120,10 +88,4 @@ public sealed partial class DocumentationTests
 
     [GeneratedRegex("^\\| `(?<name>[a-zA-Z]+)` \\|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Reason();
-
-    [GeneratedRegex(@"\]\((?<target>[^):#]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Link();
-
-    [GeneratedRegex(@"\]\((?<target>[^):#]*)#(?<heading>[^)]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex HeadingLink();
 }

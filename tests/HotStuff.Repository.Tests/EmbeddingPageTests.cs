@@ -53,7 +53,7 @@ public sealed partial class EmbeddingPageTests
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex Excerpt();
 
-    [GeneratedRegex(@"\]\((?<file>\.\./samples/[^)]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\]\((?<file>\.\./\.\./samples/[^)]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex SampleLink();
 
     [GeneratedRegex("```json\n(?<json>[^`]*)```", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

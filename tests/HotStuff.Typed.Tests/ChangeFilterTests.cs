@@ -79,7 +79,8 @@ public sealed class ChangeFilterTests
         string[] files = ["Support/Accounts.cs", "RightsTests.cs", "ReceiptTests.cs"];
         var source = files.SelectMany(file => Checkout.Read($"tests/HotStuff.Typed.Tests/{file}").Split('\n')).Select(line => line.Trim()).ToList();
 
-        var shown = Checkout.Read("docs/build/rights.md").Split("```csharp").Skip(1).SelectMany(block => block.Split("```")[0].Split('\n')).ToList();
+        var pages = Checkout.Read("docs/build/rights.md") + Checkout.Read("docs/build/receipts.md");
+        var shown = pages.Split("```csharp").Skip(1).SelectMany(block => block.Split("```")[0].Split('\n')).ToList();
 
         Assert.NotEmpty(shown);
         Assert.All(shown, line => Assert.Contains(line.Trim(), source));

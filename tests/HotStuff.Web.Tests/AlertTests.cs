@@ -10,14 +10,15 @@ public sealed partial class AlertTests
     [Fact]
     public void Documentation_and_file_have_the_same_alerts()
     {
-        var served = Rule().Matches(Rules).Select(Describe).ToArray();
-        var documented = Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(Describe).ToArray();
+        var served = Rule().Matches(Rules).Select(alert => Describe(alert, "docs")).ToArray();
+        var documented = Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(alert => Describe(alert, "docs/reference")).ToArray();
 
         Assert.NotEmpty(served);
         Assert.Equal(Rules.Split("- alert:").Length - 1, served.Length);
         Assert.Equal(served, documented);
 
-        static string Describe(Match alert) => string.Join(' ', alert.Groups.Values.Skip(1).Select(group => group.Value));
+        static string Describe(Match alert, string folder) => $"{alert.Groups["name"]} {alert.Groups["time"]} {alert.Groups["severity"]} "
+            + Path.GetFullPath(Path.Combine(folder, alert.Groups["link"].Value));
     }
 
     [Fact]
