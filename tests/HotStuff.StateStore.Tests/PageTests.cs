@@ -99,7 +99,7 @@ public sealed class PageTests
     private static string Describe(IEnumerable<Page> pages) =>
         string.Join('\n', pages.Select(page => $"{Convert.ToHexString(page.Start)} {page.Bits} {page.Length} {page.Digest}"));
 
-    /// <summary>A reference implementation of the definition in docs/deploy/states.md.</summary>
+    /// <summary>A reference implementation of the definition in docs/internals/state-storage.md.</summary>
     private static IEnumerable<Page> ByDefinition(KeyValuePair<byte[], byte[]>[] entries)
     {
         if (entries.Length == 0)

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A file of an archive, which is named after its first block (docs/operate/audit.md, "Files").</summary>
+/// <summary>A file of an archive, which is named after its first block (docs/operate/backup.md, "Keep an archive").</summary>
 /// <param name="Path">The path.</param>
 /// <param name="First">The height of its first block.</param>
 /// <param name="IsOpen">Whether the replica still appends to it, so that its last record may be incomplete.</param>

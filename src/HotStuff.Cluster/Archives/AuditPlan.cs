@@ -8,7 +8,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// An audit of archives (docs/operate/audit.md). It fails with a <see cref="StoreException"/> that names the first bad block.
+/// An audit of archives (docs/operate/backup.md). It fails with a <see cref="StoreException"/> that names the first bad block.
 /// </summary>
 internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archives) : OfflinePlan(GenesisFile)
 {

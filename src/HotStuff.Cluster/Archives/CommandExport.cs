@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Writes the executed and the denied commands of an audit as JSON Lines (docs/operate/audit.md, "Export the commands").</summary>
+/// <summary>Writes the executed and denied commands of an audit as JSON Lines (docs/operate/backup.md, "Export the commands").</summary>
 internal sealed class CommandExport(Stream destination, ReplicatedState state, IStateMachine machine) : IExecutionObserver, IDisposable
 {
     private readonly ArrayBufferWriter<byte> _line = new();

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Reads an untrusted backup file (docs/operate/backup.md, "File format"). The constructor verifies the epochs, the certificates and the
+/// Reads an untrusted backup file (docs/internals/state-storage.md). The constructor verifies the epochs, the certificates and the
 /// blocks. The state is verified while it is read. All failures are <see cref="StoreException"/>s.
 /// </summary>
 internal sealed class Backup

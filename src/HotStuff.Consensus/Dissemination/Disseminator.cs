@@ -1,7 +1,7 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Lets gateways send their clients' batches to all replicas, so that proposals need only refer to them (docs/deploy/wide-networks.md).
+/// Lets gateways send their clients' batches to all replicas, so that proposals need only refer to them (docs/internals/dissemination.md).
 /// This only shortens messages: a replica still votes only for a complete, verified block. There is one instance for each epoch in which
 /// the replica is a validator.
 /// </summary>

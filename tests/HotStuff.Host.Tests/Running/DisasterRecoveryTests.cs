@@ -1,6 +1,6 @@
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Follows docs/operate/backup.md and docs/operate/audit.md with real processes.</summary>
+/// <summary>Follows docs/operate/backup.md with real processes.</summary>
 public sealed class DisasterRecoveryTests
 {
     [Fact]

@@ -23,7 +23,7 @@ internal enum RecordKind : byte
 /// <summary>An unverified record. <paramref name="Next"/> is the offset after it.</summary>
 internal readonly record struct FileRecord(RecordKind Kind, ReadOnlyMemory<byte> Content, long Offset, long Next);
 
-/// <summary>The framing of backups and archive files (docs/operate/backup.md, "File format"). It does not own the stream.</summary>
+/// <summary>The framing of backups and archive files (docs/internals/state-storage.md). It does not own the stream.</summary>
 /// <remarks>The checksums only tell damage from forgery. What a record contains is verified against certificates.</remarks>
 internal sealed class RecordFile(Stream stream, string name, string type)
 {

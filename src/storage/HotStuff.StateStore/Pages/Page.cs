@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace HotStuff.StateStore;
 
-/// <summary>A page in the index of a checkpoint: all entries with a common prefix (docs/deploy/states.md, "Pages").</summary>
+/// <summary>A page in the index of a checkpoint: all entries with a common prefix (docs/internals/state-storage.md, "Pages").</summary>
 /// <remarks>
 /// A key is read as a bit string, with a 1 before each byte and a 0 at the end. A set of entries larger than <see cref="MaxBytes"/> is
 /// split where two adjacent keys have the shortest common prefix. So equal states have equal pages, regardless of their history.
