@@ -1,5 +1,4 @@
 using System.Text;
-using HotStuff.Storage;
 
 namespace HotStuff.Configuration.Tests;
 

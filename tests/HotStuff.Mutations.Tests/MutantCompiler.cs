@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -100,15 +101,13 @@ internal static class MutantCompiler
     {
         var folder = Checkout.Projects[project];
         var definition = XDocument.Load(Path.Combine(folder, project + ".csproj"));
-        var linked = definition.Descendants("Compile").Select(file => Path.GetFullPath(file.Attribute("Include")!.Value, folder));
         var files = Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
-            .Concat(linked)
             .Select(file => Path.GetRelativePath(Checkout.Root, file).Replace('\\', '/'))
             .Where(file => !file.Split('/').Any(part => part is "obj" or "bin"))
             .Select(file => switched.TryGetValue(file, out var several) ? several.ToString() : Checkout.Read(file))
             .Concat(GeneratedIn(folder));
-        var friends = definition.Descendants("InternalsVisibleTo")
-            .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.Attribute("Include")!.Value}\")]");
+        var friends = Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>()
+            .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.AssemblyName}\")]");
         var usings = definition.Descendants("Using").Select(used => $"global using {used.Attribute("Include")!.Value};");
         var version = $"[assembly: System.Reflection.AssemblyVersion(\"{AssemblyName.GetAssemblyName(Built[project]).Version}\")]";
         var release = Assembly.Load(project).GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;

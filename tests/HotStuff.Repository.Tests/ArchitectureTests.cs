@@ -18,9 +18,9 @@ public class ArchitectureTests
         ["HotStuff.Runtime"] = [],
         ["HotStuff.Curves"] = [],
         ["HotStuff.Bls12381"] = ["HotStuff.Curves"],
-        ["HotStuff.Storage"] = ["HotStuff.Consensus"],
+        ["HotStuff.Storage"] = ["HotStuff.Consensus", "HotStuff.Runtime"],
         ["HotStuff.Signatures"] = ["HotStuff.Consensus", "HotStuff.Curves"],
-        ["HotStuff.Configuration"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures"],
+        ["HotStuff.Configuration"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures", "HotStuff.Runtime"],
         ["HotStuff.Transport"] = ["HotStuff.Consensus", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Runtime"],
         ["HotStuff.Signer"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport"],
         ["HotStuff.Crypto"] =

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Storage;
 
 namespace HotStuff.Signer;
 

@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Storage;
 using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Signer;

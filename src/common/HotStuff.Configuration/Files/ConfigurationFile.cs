@@ -1,5 +1,3 @@
-using HotStuff.Storage;
-
 namespace HotStuff.Configuration;
 
 /// <summary>Reads and writes small files, with one-line errors.</summary>

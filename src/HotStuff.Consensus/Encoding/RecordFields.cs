@@ -1,6 +1,4 @@
-using HotStuff.Consensus;
-
-namespace HotStuff.Storage;
+namespace HotStuff.Consensus;
 
 /// <summary>Fields that the safety record, the signing record and the snapshot head encode alike.</summary>
 internal static class RecordFields

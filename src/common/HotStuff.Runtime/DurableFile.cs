@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace HotStuff.Storage;
+namespace HotStuff;
 
 /// <summary>File operations that survive power loss. They call libc directly, because .NET 10 ignores fsync errors on Unix.</summary>
 /// <remarks>
 /// After a failed fsync the data may be lost even if a retry succeeds: Linux marks the cached pages as clean. So callers must not use the
-/// file again. No LibraryImport: this file is compiled into two projects, and the mutation tests compile without source generators.
+/// file again. No LibraryImport: it needs unsafe code.
 /// </remarks>
 internal static class DurableFile
 {

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace HotStuff.Storage;
+namespace HotStuff;
 
 /// <summary>Linux file metadata that .NET hides. Missing files throw, unless a method says otherwise.</summary>
 internal static class FileStatus
@@ -61,7 +61,7 @@ internal static class FileStatus
             : throw new IOException($"cannot read the file status of {path} (error {Marshal.GetLastPInvokeError()})");
     }
 
-    // Not LibraryImport: this file is compiled into two projects, and the mutation tests compile without source generators.
+    // Not LibraryImport: it needs unsafe code.
     [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int ReadStatus(
