@@ -8,7 +8,6 @@ namespace HotStuff.Cluster;
 /// <summary>Fills the empty stores of a replica from a <see cref="Backup"/> (docs/operate/backup.md).</summary>
 internal sealed class Restoration(Backup backup)
 {
-    private const string Staging = "restoring";
     private const long CacheBytes = 8 * 1024 * 1024;
 
     /// <summary>
@@ -20,16 +19,6 @@ internal sealed class Restoration(Backup backup)
     /// <summary>Receives the offset that has been read.</summary>
     public Action<long> Progress { get; init; } = _ => { };
 
-    /// <summary>The epoch in which the replicas of a restored chain do not know what they signed; null for other records.</summary>
-    public static Epoch? LostEpochOf(SafetyRecord? record) => record?.Floor >= Salvage.FirstView ? record.Epoch : null;
-
-    /// <summary>Throws if a restore into this data directory was interrupted. A replica would otherwise start from a part of it.</summary>
-    public static void RequireFinished(string directory)
-    {
-        if (Directory.Exists(Path.Combine(directory, Staging)))
-            throw new StoreException($"{directory} holds an unfinished restore: empty the directory, and run hotstuff restore again");
-    }
-
     /// <summary>Restores into a data directory, which must be empty or absent. It is left empty if the restore fails.</summary>
     public void Into(string directory, Genesis genesis)
     {
@@ -38,7 +27,7 @@ internal sealed class Restoration(Backup backup)
         if (Directory.Exists(directory) && Directory.GetFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found"))
             throw new StoreException($"{directory} is not empty, and a restore never overwrites data: move its contents away first");
         // The directory may be a mount point, which cannot be replaced by renaming.
-        var staging = Path.Combine(directory, Staging);
+        var staging = Path.Combine(directory, RestoredStore.Staging);
         try
         {
             using var store = ReplicaStores.Open(staging, Durability.Fsync, genesis.ChainId, genesis.Limits);

@@ -32,7 +32,7 @@ internal class NodeEnvironment(HostRuntime runtime)
     {
         var directory = settings.Durability == Durability.Memory ? null : settings.DataDirectory;
         if (directory is not null)
-            Restoration.RequireFinished(directory);
+            RestoredStore.RequireFinished(directory);
         return ReplicaStores.Open(directory, settings.Durability, genesis.ChainId, self, genesis.Limits);
     }
 

@@ -44,10 +44,10 @@ public sealed record NodeSettings
     /// <summary>The file that the replica's steps are written to, for <c>hotstuff replay</c>; null: none.</summary>
     public string? RecordFile { get; init; }
 
-    /// <summary>The file of a <see cref="RehearsalPlan"/>; null for normal operation.</summary>
+    /// <summary>The file of a <c>RehearsalPlan</c>; null for normal operation.</summary>
     internal string? RehearsalFile { get; init; }
 
-    /// <summary>The file of an <see cref="OfflinePlan"/>; null for normal operation.</summary>
+    /// <summary>The file of an <c>OfflinePlan</c>; null for normal operation.</summary>
     internal string? OfflineFile { get; init; }
 
     /// <summary>

@@ -35,7 +35,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         // Read it once, because consensus replaces the record before this actor learns of the next epoch.
-        _lostEpoch = Restoration.LostEpochOf(setup.Store.LoadRecord());
+        _lostEpoch = RestoredStore.LostEpochOf(setup.Store.LoadRecord());
         _shares = new CheckpointShares(setup.Committee.Quorum);
         _pieces = new SnapshotPieces(setup.Store.Snapshots, setup.LimitsIn, _log);
         _last = setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Certificate;

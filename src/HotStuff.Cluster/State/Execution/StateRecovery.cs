@@ -40,7 +40,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     public void RestoreMissing(Block root)
     {
         // Consensus has not seen this snapshot. After a restore, one above the commit may be of the lost history.
-        if (root.Height <= setup.Store.CommittedHeight || root.Epoch != Restoration.LostEpochOf(setup.Store.LoadRecord()))
+        if (root.Height <= setup.Store.CommittedHeight || root.Epoch != RestoredStore.LostEpochOf(setup.Store.LoadRecord()))
             IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
     }
 

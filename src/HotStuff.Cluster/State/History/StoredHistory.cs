@@ -35,7 +35,7 @@ internal static class StoredHistory
         if (height <= store.CommittedHeight)
             return store.FindCommitted(height) is { } committed ? committed.Id == block : !history.Excludes(epoch, height, block);
         // The evidence for an ended epoch is not stored, so such a snapshot is fetched again.
-        return epoch != Restoration.LostEpochOf(store.LoadRecord())
+        return epoch != RestoredStore.LostEpochOf(store.LoadRecord())
             && CheckpointClaim.Of(history, new(checkpoint)) is { } claim && CheckpointClaim.Confirmed.Of(claim) is not null;
     }
 }
