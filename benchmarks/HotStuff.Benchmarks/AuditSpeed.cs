@@ -3,6 +3,7 @@ using System.Globalization;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 using HotStuff.TestKit;
 using HotStuff.Typed;
 

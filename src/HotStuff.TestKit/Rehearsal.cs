@@ -1,4 +1,4 @@
-using HotStuff.Cluster;
+using HotStuff.Offline;
 
 namespace HotStuff.TestKit;
 

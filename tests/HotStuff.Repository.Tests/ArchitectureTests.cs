@@ -39,17 +39,18 @@ public class ArchitectureTests
             "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Client", "HotStuff.Network",
             "HotStuff.StateStore", "HotStuff.Sync", "HotStuff.Transport", "HotStuff.Signer",
         ],
+        ["HotStuff.Offline"] = ["HotStuff.Cluster"],
         ["HotStuff.Operator"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
         ["HotStuff.Web"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
         ["HotStuff.Hosting"] =
         [
             "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster",
-            "HotStuff.Operator", "HotStuff.Web", "HotStuff.Typed",
+            "HotStuff.Offline", "HotStuff.Operator", "HotStuff.Web", "HotStuff.Typed",
         ],
         ["HotStuff.Analyzers"] = [],
         ["HotStuff.Typed"] = ["HotStuff.Client", "HotStuff.Analyzers"],
         ["HotStuff.Persistence"] = ["HotStuff.Client"],
-        ["HotStuff.NodeSimulation"] = ["HotStuff.Cluster", "HotStuff.Simulation", "HotStuff.Typed"],
+        ["HotStuff.NodeSimulation"] = ["HotStuff.Cluster", "HotStuff.Offline", "HotStuff.Simulation", "HotStuff.Typed"],
         ["HotStuff.TestKit"] = ["HotStuff.Hosting", "HotStuff.NodeSimulation"],
         ["HotStuff.CommandLine"] = ["HotStuff.Hosting"],
         ["HotStuff.Laboratory"] = ["HotStuff.CommandLine", "HotStuff.Simulation", "HotStuff.NodeSimulation"],
@@ -152,8 +153,7 @@ public class ArchitectureTests
     [Fact]
     public void A_replica_is_a_client_of_the_others_in_few_places()
     {
-        // The last two run in hotstuff backup, and not in a replica.
-        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "PeerDiscovery.cs", "WarmUp.cs", "BackupConnection.cs", "BackupWriter.cs"];
+        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "PeerDiscovery.cs", "WarmUp.cs"];
         var users = SourceFiles("src/HotStuff.Cluster")
             .Where(file => File.ReadAllText(file) is var text && (text.Contains("HotStuffClient", StringComparison.Ordinal) || text.Contains("ClientOptions ", StringComparison.Ordinal)))
             .Select(file => Path.GetFileName(file));

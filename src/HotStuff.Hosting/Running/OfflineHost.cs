@@ -1,4 +1,5 @@
 using HotStuff.Cluster;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

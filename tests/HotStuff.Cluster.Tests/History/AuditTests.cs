@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using HotStuff.Consensus;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 

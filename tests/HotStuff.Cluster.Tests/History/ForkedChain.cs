@@ -2,6 +2,7 @@ using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 

@@ -3,6 +3,7 @@ using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 

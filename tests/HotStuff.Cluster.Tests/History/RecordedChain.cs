@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using HotStuff.Cluster;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using HotStuff.Cluster;
+using HotStuff.Offline;
 using HotStuff.Operator;
 using HotStuff.StateMachine;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

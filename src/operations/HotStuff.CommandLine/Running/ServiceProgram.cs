@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using HotStuff.Cluster;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

@@ -3,7 +3,6 @@ using System.IO.Enumeration;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
-using HotStuff.Storage;
 
 namespace HotStuff.Web;
 

@@ -1,4 +1,5 @@
 using HotStuff.Cluster;
+using HotStuff.Offline;
 using HotStuff.Storage;
 
 namespace HotStuff.NodeSimulation;

@@ -1,5 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Cluster;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;

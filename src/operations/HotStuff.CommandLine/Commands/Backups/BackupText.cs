@@ -1,5 +1,5 @@
 using System.Globalization;
-using HotStuff.Cluster;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

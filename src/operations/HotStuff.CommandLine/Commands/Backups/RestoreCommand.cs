@@ -1,7 +1,7 @@
 using System.CommandLine;
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

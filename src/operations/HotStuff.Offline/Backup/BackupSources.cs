@@ -1,7 +1,7 @@
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>The replicas could not supply a part of a backup.</summary>
 internal sealed class BackupSourceException(string message, bool isFinal = false) : IOException(message)

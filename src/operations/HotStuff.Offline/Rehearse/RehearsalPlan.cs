@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// Executes the blocks of a copied data directory and writes a <see cref="Transcript"/>. Binaries of different versions read the plan's

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
 internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs) : IHistoryConsumer

@@ -7,7 +7,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>The key with which a reader of backups authenticates: a replica's identity key, or a client key.</summary>
 internal sealed record BackupKey(ReadOnlyMemory<byte> PublicKey, Func<byte[], Signature> Sign)

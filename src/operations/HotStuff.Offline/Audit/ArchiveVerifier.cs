@@ -1,7 +1,7 @@
 using HotStuff.Consensus;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Receives the verified history, in order. A checkpoint comes some time after its block.</summary>
 internal interface IHistoryConsumer

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>An unverified record of an archive. <paramref name="Block"/> is set for a committed block.</summary>
 internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Content, Block? Block, string File);

@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Fills the empty stores of a replica from a <see cref="Backup"/> (docs/operate/backup.md).</summary>
 internal sealed class Restoration(Backup backup)

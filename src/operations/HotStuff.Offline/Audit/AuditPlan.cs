@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// An audit of archives (docs/operate/backup.md). It fails with a <see cref="StoreException"/> that names the first bad block.

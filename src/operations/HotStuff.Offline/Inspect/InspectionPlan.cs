@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Shows one page of a view of a backup. The report is the page as JSON.</summary>
 internal sealed record InspectionPlan(string GenesisFile, string BackupFile, ViewRequest Request) : OfflinePlan(GenesisFile)

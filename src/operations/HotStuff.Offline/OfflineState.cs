@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// A state machine on the blocks of a stopped replica's data directory, or of a backup. The blocks, snapshots and entries are not modified.

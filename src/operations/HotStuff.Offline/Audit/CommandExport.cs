@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Writes the executed and denied commands of an audit as JSON Lines (docs/operate/backup.md, "Export the commands").</summary>
 internal sealed class CommandExport(Stream destination, ReplicatedState state, IStateMachine machine) : IExecutionObserver, IDisposable

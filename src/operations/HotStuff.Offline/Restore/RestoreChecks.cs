@@ -1,6 +1,6 @@
 using HotStuff.Client;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Decides from the replicas' reports which kind of restore is safe. Each check returns null, or the reason in one line.</summary>
 internal static class RestoreChecks

@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>The certified snapshot in a backup file, whose chunks begin at an offset. Every read verifies what it returns.</summary>
 internal sealed class BackupSnapshot(RecordFile file, long start, SnapshotManifest manifest, ChainId chain, KnownEpochs epochs)

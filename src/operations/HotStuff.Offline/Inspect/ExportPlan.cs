@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Writes all pages of a view of a backup as JSON Lines. Without a request, it writes the rows of all tables.</summary>
 internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewRequest? Request, string ExportFile) : OfflinePlan(GenesisFile)

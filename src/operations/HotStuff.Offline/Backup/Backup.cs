@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// Reads an untrusted backup file (docs/internals/state-storage.md). The constructor verifies the epochs, the certificates and the

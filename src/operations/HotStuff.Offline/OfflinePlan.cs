@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Work on files that needs a state machine. A command does it itself, or passes it to a service's program as a file.</summary>
 [JsonDerivedType(typeof(AuditPlan), "audit")]

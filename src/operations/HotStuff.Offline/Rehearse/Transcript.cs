@@ -1,7 +1,7 @@
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// A text that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the

@@ -8,7 +8,7 @@ using HotStuff.StateStore;
 using HotStuff.Storage;
 using Kind = HotStuff.ClientProtocol.BackupRequest.Types.Kind;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Offline;
 
 /// <summary>Downloads a <see cref="Backup"/> from a running chain. It verifies each response before it writes it.</summary>
 /// <param name="options">Locates the replicas.</param>
