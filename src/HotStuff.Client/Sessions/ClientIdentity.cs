@@ -38,12 +38,8 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
     }
 
     /// <summary>Signs the replica's nonce to open the session; null for unsigned sessions, which Hello opens.</summary>
-    public OpenSession? Open(ReplicaId replica, ByteString nonce) => Signer is null ? null : new OpenSession
-    {
-        ClientId = WireValues.ToWire(Client),
-        SessionKey = UnsafeByteOperations.UnsafeWrap(Signer.PublicKey),
-        Signature = UnsafeByteOperations.UnsafeWrap(Signer.Sign(ConnectionStatements.OpenSession(chain, replica, Client, nonce)).Bytes),
-    };
+    public OpenSession? Open(ReplicaId replica, ByteString nonce) =>
+        Signer is { } signer ? HandshakeMessages.OpenSession(chain, replica, signer, nonce) : null;
 
     /// <summary>Completes a batch with its commands at offset <see cref="SegmentOverhead"/>.</summary>
     public PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, long now)

@@ -1,12 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Transport;
 
 namespace HotStuff.Client.Sessions;
 
@@ -150,15 +148,10 @@ internal sealed class ReplicaLink(
             {
                 sending = sender.RunAsync(connection, ending.Token);
                 _sender = sender;
-                sender.TrySend(FrameType.Hello, new Hello
-                {
-                    ProtocolVersion = Frame.VersionOf(_genesis.Limits),
-                    ChainId = WireValues.ToWire(_genesis.ChainId),
-                    ClientId = client is { } id ? WireValues.ToWire(id) : ByteString.Empty,
-                    Nonce = _nonce,
-                    FollowsEpochs = true,
-                    TakesQueryReplies = true,
-                });
+                var hello = HandshakeMessages.Hello(_genesis, client, _nonce);
+                hello.FollowsEpochs = true;
+                hello.TakesQueryReplies = true;
+                sender.TrySend(FrameType.Hello, hello);
                 return await ReadAsync(connection, sender, handshaking.Token, cancellation);
             }
             finally
@@ -359,48 +352,4 @@ internal sealed class ReplicaLink(
     {
         public volatile bool HasSession;
     }
-}
-
-/// <summary>Connects to a replica's client port, with TLS as configured.</summary>
-internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys keys, TimeProvider time, HostRuntime runtime)
-{
-    private long? _plainSince;
-
-    /// <summary>Why TLS did not authenticate the peer, phrased to follow "it" in a message; null if it did, or without TLS.</summary>
-    public string? Doubt { get; private set; }
-
-    /// <summary>Whether the replica rejected an unencrypted connection. Later ones use TLS, if allowed.</summary>
-    public bool IsTlsRequired { get; set; }
-
-    /// <exception cref="SocketException">The replica is unreachable.</exception>
-    /// <exception cref="IOException">The connection was closed or rejected.</exception>
-    public async Task<Stream> ConnectAsync(Validator validator, CancellationToken cancellation)
-    {
-        Doubt = null;
-        var stream = await runtime.ConnectAsync(validator.Address.Host, validator.Address.Ports.Client, cancellation);
-        var isLocal = stream is NetworkStream network && ReplicaTls.IsOnThisMachine(network.Socket);
-        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !IsTlsRequired && (isLocal || IsPlain)))
-            return stream;
-
-        var check = new CertificateCheck(
-            genesis.ChainId, validator.Replica, (replica, message, signature) => keys.Verify(replica, message.Span, signature), time);
-        try
-        {
-            var secured = await ReplicaTls.ConnectAsync(stream, check, own: null, cancellation);
-            Doubt = check.Problem;
-            return secured;
-        }
-        catch (AuthenticationException exception)
-        {
-            throw new IOException(check.Problem is { } problem ? $"it {problem}" : ReplicaTls.WhyNot(exception), exception);
-        }
-        catch (IOException exception) when (mode == TlsMode.Auto && genesis.Limits.Format.AllowsPlaintextFallback)
-        {
-            // Replicas of data format 1 mistake the handshake for an oversized frame.
-            _plainSince = time.GetTimestamp();
-            throw new IOException("it does not seem to support TLS", exception);
-        }
-    }
-
-    private bool IsPlain => _plainSince is { } since && time.GetElapsedTime(since) < ReplicaTls.PlainPeriod;
 }

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using Google.Protobuf;
 using HotStuff.Client;
 using HotStuff.Client.Sessions;
@@ -34,7 +32,7 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
         options.TimeProvider,
         options.Runtime);
 
-    private (Stream Stream, PipeReader Reader)? _open;
+    private FrameConnection? _open;
 
     public ReplicaId Replica => replica.Replica;
 
@@ -54,7 +52,7 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
                 await WithinAsync(ReplyTimeout, async timeout =>
                 {
                     for (; sent < Math.Min(requests.Count, replies.Count + MaxInFlight); sent++)
-                        await SendAsync(FrameType.BackupRequest, requests[sent], timeout);
+                        await SendAsync(requests[sent], timeout);
                     replies.Add(await ReceiveAsync(timeout));
                 }, cancellation);
             }
@@ -72,11 +70,10 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
 
     public async ValueTask DisposeAsync()
     {
-        if (_open is not var (stream, reader))
+        if (_open is not { } open)
             return;
         _open = null;
-        await reader.CompleteAsync();
-        await stream.DisposeAsync();
+        await open.DisposeAsync();
     }
 
     private async Task WithinAsync(TimeSpan bound, Func<CancellationToken, Task> work, CancellationToken cancellation)
@@ -94,13 +91,13 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
 
     private async Task OpenAsync(CancellationToken cancellation)
     {
-        var wasTlsRequired = _dialer.IsTlsRequired;
         try
         {
             await AuthenticateAsync(cancellation);
         }
-        catch (IOException) when (_dialer.IsTlsRequired != wasTlsRequired)
+        catch (IOException) when (_open?.Refusal == Refused.Types.Reason.TlsRequired && !_dialer.IsTlsRequired)
         {
+            _dialer.IsTlsRequired = true;
             await DisposeAsync();
             await AuthenticateAsync(cancellation);
         }
@@ -108,20 +105,12 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
 
     private async Task AuthenticateAsync(CancellationToken cancellation)
     {
-        var stream = await _dialer.ConnectAsync(replica, cancellation);
-        _open = (stream, PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 64 * 1024, leaveOpen: true)));
+        _open = new FrameConnection(await _dialer.ConnectAsync(replica, cancellation));
         if (_dialer.Doubt is { } doubt)
             throw new IOException($"it {doubt}");
         var chain = options.Genesis.ChainId;
-        var hello = new HotStuff.ClientProtocol.Hello
-        {
-            ProtocolVersion = Frame.VersionOf(options.Genesis.Limits),
-            ChainId = WireValues.ToWire(chain),
-            ClientId = WireValues.ToWire(new ClientId(options.Runtime.RandomNumber())),
-            Nonce = ConnectionStatements.NewNonce(options.Runtime),
-        };
-        await SendAsync(FrameType.Hello, hello, cancellation);
-        await SendAsync(FrameType.BackupRequest, new BackupRequest { Kind = BackupRequest.Types.Kind.Challenge }, cancellation);
+        await _open.GreetAsync(options.Genesis, new ClientId(options.Runtime.RandomNumber()), options.Runtime, cancellation);
+        await SendAsync(new BackupRequest { Kind = BackupRequest.Types.Kind.Challenge }, cancellation);
         if ((await ReceiveAsync(cancellation)).Parts is not [{ Length: ConnectionStatements.NonceSize } nonce])
             throw new IOException("it sent an invalid challenge");
         var proof = new BackupRequest
@@ -130,54 +119,25 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
             Subject = UnsafeByteOperations.UnsafeWrap(key.PublicKey),
             Argument = UnsafeByteOperations.UnsafeWrap(key.Sign(ConnectionStatements.ReadBackup(chain, Replica, nonce)).Bytes),
         };
-        await SendAsync(FrameType.BackupRequest, proof, cancellation);
+        await SendAsync(proof, cancellation);
         await ReceiveAsync(cancellation);
     }
 
-    private async Task SendAsync(FrameType type, IMessage message, CancellationToken cancellation)
-    {
-        var frame = new ArrayBufferWriter<byte>();
-        Frame.Write(frame, type, message, message.CalculateSize());
-        await _open!.Value.Stream.WriteAsync(frame.WrittenMemory, cancellation);
-    }
+    private ValueTask SendAsync(BackupRequest request, CancellationToken cancellation) =>
+        _open!.SendAsync(FrameType.BackupRequest, request, cancellation);
 
     private async Task<BackupReply> ReceiveAsync(CancellationToken cancellation)
     {
-        var reader = _open!.Value.Reader;
-        while (true)
+        while (await _open!.ReceiveAsync(MaxReplyBytes, cancellation) is var (type, message))
         {
-            var read = await reader.ReadAsync(cancellation);
-            var buffer = read.Buffer;
-            var reply = TakeReply(ref buffer);
-            reader.AdvanceTo(buffer.Start, reply is null ? buffer.End : buffer.Start);
-            if (reply is { IsDenied: true })
-            {
-                IsDenied = true;
-                throw new IOException("it does not accept this key");
-            }
-
-            if (reply is not null)
-                return reply;
-            if (read.IsCompleted)
-                throw new IOException("it closed the connection, as binaries without support for backups do");
-        }
-    }
-
-    /// <summary>Skips the frames that a replica sends to every client.</summary>
-    private BackupReply? TakeReply(ref ReadOnlySequence<byte> buffer)
-    {
-        FrameRead read;
-        while ((read = Frame.TryRead(ref buffer, MaxReplyBytes, out var type, out var message)) == FrameRead.Complete)
-        {
-            if (type == FrameType.BackupReply && Frame.TryParse(Parsers.BackupReply, message, out var reply))
-                return reply;
-            if (type == FrameType.Refused && Frame.TryParse(Parsers.Refused, message, out var refused))
-            {
-                _dialer.IsTlsRequired |= refused.Reason == Refused.Types.Reason.TlsRequired;
-                throw new IOException($"it refused the connection ({refused.Reason})");
-            }
+            // A replica sends some frames to every client.
+            if (type != FrameType.BackupReply)
+                continue;
+            var reply = FrameConnection.Parse(Parsers.BackupReply, message);
+            IsDenied |= reply.IsDenied;
+            return reply.IsDenied ? throw new IOException("it does not accept this key") : reply;
         }
 
-        return read == FrameRead.Incomplete ? null : throw new IOException("it sent data that is not the client protocol");
+        throw new IOException("it closed the connection, as binaries without support for backups do");
     }
 }

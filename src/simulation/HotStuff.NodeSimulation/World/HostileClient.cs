@@ -1,9 +1,8 @@
-using System.Buffers;
 using System.Net.Sockets;
 using Google.Protobuf;
+using HotStuff.Client.Sessions;
 using HotStuff.ClientProtocol;
 using HotStuff.StateMachine;
-using Hello = HotStuff.ClientProtocol.Hello;
 
 namespace HotStuff.NodeSimulation;
 
@@ -11,7 +10,8 @@ namespace HotStuff.NodeSimulation;
 /// Attacks a replica's client port with one tactic, until the honest clients have been served. Its commands change nothing that they can
 /// see. It reads only the replica's welcome, and discards or ignores the rest.
 /// </summary>
-internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, Stream connection, ReplicaId replica, Dice dice)
+internal sealed class HostileClient(
+    NodeWorld world, SimulatedProcess process, Stream connection, FrameConnection frames, ReplicaId replica, Dice dice)
 {
     private static readonly (string Name, int PauseMs, Func<HostileClient, Task> Step)[] Tactics =
     [
@@ -58,8 +58,9 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
             try
             {
                 var address = Operator.AddressOf(target.Index);
-                await using var connection = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
-                var client = new HostileClient(world, process, connection, target, dice);
+                var connection = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
+                await using var frames = new FrameConnection(connection);
+                var client = new HostileClient(world, process, connection, frames, target, dice);
                 await client.GreetAsync(reads);
                 while (!world.IsServed)
                 {
@@ -85,24 +86,15 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
 
     private async Task GreetAsync(bool reads)
     {
-        await SendAsync(FrameType.Hello, new Hello
-        {
-            ProtocolVersion = Frame.SignedProtocolVersion,
-            ChainId = WireValues.ToWire(Chain),
-            Nonce = ConnectionStatements.NewNonce(process),
-        });
-        var buffer = new byte[Frame.MaxWelcomeBytes];
-        var received = new ReadOnlySequence<byte>(buffer.AsMemory(0, await connection.ReadAsync(buffer)));
-        if (Frame.TryRead(ref received, buffer.Length, out var type, out var message) != FrameRead.Complete || type != FrameType.Signed)
-            throw new IOException("no welcome");
-        _nonce = Welcome.Parser.ParseFrom(Signed.Parser.ParseFrom(message).Message).Nonce;
+        _nonce = (await frames.GreetAsync(world.Genesis, client: null, process, CancellationToken.None)).Nonce;
         await OpenSessionAsync();
         if (reads)
-            _ = DiscardAsync(buffer);
+            _ = DiscardAsync();
     }
 
-    private async Task DiscardAsync(byte[] buffer)
+    private async Task DiscardAsync()
     {
+        var buffer = new byte[1024];
         try
         {
             while (await connection.ReadAsync(buffer) > 0)
@@ -118,13 +110,7 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
     {
         _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32), world.Operator.Current.Limits.History);
         _sequence = 1;
-        var statement = ConnectionStatements.OpenSession(Chain, replica, _session.Client, _nonce);
-        await SendAsync(FrameType.OpenSession, new OpenSession
-        {
-            ClientId = WireValues.ToWire(_session.Client),
-            SessionKey = ByteString.CopyFrom(_session.PublicKey.Span),
-            Signature = ByteString.CopyFrom(_session.Sign(statement).Bytes.Span),
-        });
+        await SendAsync(FrameType.OpenSession, HandshakeMessages.OpenSession(Chain, replica, _session, _nonce));
     }
 
     private async Task FloodAsync()
@@ -212,10 +198,5 @@ internal sealed class HostileClient(NodeWorld world, SimulatedProcess process, S
         return SendAsync(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(batch.Encoded.Span) });
     }
 
-    private ValueTask SendAsync(FrameType type, IMessage message)
-    {
-        var frame = new ArrayBufferWriter<byte>();
-        Frame.Write(frame, type, message, message.CalculateSize());
-        return connection.WriteAsync(frame.WrittenMemory);
-    }
+    private ValueTask SendAsync(FrameType type, IMessage message) => frames.SendAsync(type, message, CancellationToken.None);
 }

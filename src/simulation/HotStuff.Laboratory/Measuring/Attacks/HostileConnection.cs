@@ -1,8 +1,7 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
+using HotStuff.Client.Sessions;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -13,7 +12,7 @@ namespace HotStuff.Laboratory;
 /// <summary>
 /// A session at one gateway that can send arbitrary batches. It reads all responses, to stay connected, and verifies none.
 /// </summary>
-internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
+internal sealed class HostileConnection(Stream stream, FrameConnection frames) : IAsyncDisposable
 {
     // A flood should block on the gateway, and not fill the kernel's buffers first.
     private const int SendBufferBytes = 64 * 1024;
@@ -21,8 +20,6 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
     // Gateways give each address a share, so the attacker must not use the honest clients' address. Linux has all of 127.0.0.0/8.
     private static readonly IPAddress OwnAddress = OperatingSystem.IsLinux() ? IPAddress.Parse("127.0.0.2") : IPAddress.Loopback;
 
-    private readonly ArrayBufferWriter<byte> _output = new();
-    private readonly byte[] _header = new byte[Frame.HeaderSize];
     private Task _reading = Task.CompletedTask;
     private long _height;
     private long _awaited;
@@ -61,7 +58,7 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
                 stream = await ReplicaTls.ConnectAsync(stream, check, own: null, cancellation);
             }
 
-            var connection = new HostileConnection(stream);
+            var connection = new HostileConnection(stream, new FrameConnection(stream));
             await connection.OpenSessionAsync(genesis, gateway.Replica, signer, cancellation);
             return connection;
         }
@@ -74,7 +71,7 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
 
     /// <exception cref="IOException">The gateway has closed the connection.</exception>
     public ValueTask SubmitAsync(CommandSegment batch, CancellationToken cancellation) =>
-        SendAsync(FrameType.Submit, new Submit { Segment = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
+        frames.SendAsync(FrameType.Submit, new Submit { Segment = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
 
     /// <summary>Waits for the retry delay of the latest rejection since the last call, if any.</summary>
     public Task PauseIfOverloadedAsync(CancellationToken cancellation) =>
@@ -84,46 +81,24 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
     {
         await stream.DisposeAsync();
         await _reading;
+        await frames.DisposeAsync();
     }
 
     private async Task OpenSessionAsync(Genesis genesis, ReplicaId replica, ClientSigner signer, CancellationToken cancellation)
     {
-        var hello = new ClientProtocol.Hello
-        {
-            ProtocolVersion = Frame.VersionOf(genesis.Limits),
-            ChainId = WireValues.ToWire(genesis.ChainId),
-            Nonce = ConnectionStatements.NewNonce(HostRuntime.Default),
-        };
-        await SendAsync(FrameType.Hello, hello, cancellation);
-        if (await ReceiveAsync(cancellation) is not (FrameType.Welcome, var welcome))
-            throw new IOException($"{replica} refused the connection");
-        Welcome = Welcome.Parser.ParseFrom(welcome);
+        Welcome = await frames.GreetAsync(genesis, client: null, HostRuntime.Default, cancellation);
         NoteHeight(Welcome.Height);
-        var statement = ConnectionStatements.OpenSession(genesis.ChainId, replica, signer.Client, Welcome.Nonce);
-        var open = new OpenSession
-        {
-            ClientId = WireValues.ToWire(signer.Client),
-            SessionKey = UnsafeByteOperations.UnsafeWrap(signer.PublicKey),
-            Signature = UnsafeByteOperations.UnsafeWrap(signer.Sign(statement).Bytes),
-        };
-        await SendAsync(FrameType.OpenSession, open, cancellation);
+        var open = HandshakeMessages.OpenSession(genesis.ChainId, replica, signer, Welcome.Nonce);
+        await frames.SendAsync(FrameType.OpenSession, open, cancellation);
         _reading = ReadAsync(cancellation);
-    }
-
-    private ValueTask SendAsync(FrameType type, IMessage message, CancellationToken cancellation)
-    {
-        _output.ResetWrittenCount();
-        Frame.Write(_output, type, message, message.CalculateSize());
-        return stream.WriteAsync(_output.WrittenMemory, cancellation);
     }
 
     private async Task ReadAsync(CancellationToken cancellation)
     {
         try
         {
-            while (true)
+            while (await frames.ReceiveAsync(Frame.MaxReplyBytes, cancellation) is var (type, message))
             {
-                var (type, message) = await ReceiveAsync(cancellation);
                 if (type == FrameType.Rejected)
                     OnRejected(Rejected.Parser.ParseFrom(message));
                 else if (type == FrameType.Replies)
@@ -152,18 +127,4 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
     }
 
     private void NoteHeight(ulong height) => Volatile.Write(ref _height, Math.Max(_height, WireValues.Height(height).Number));
-
-    /// <summary>Reads one frame, and unwraps it if it is signed.</summary>
-    private async Task<(FrameType Type, ByteString Message)> ReceiveAsync(CancellationToken cancellation)
-    {
-        await stream.ReadExactlyAsync(_header, cancellation);
-        if (BinaryPrimitives.ReadInt32BigEndian(_header) is not (> 0 and <= Frame.MaxReplyBytes and var length))
-            throw new IOException("the gateway sent a frame of an invalid length");
-        var message = new byte[length - 1];
-        await stream.ReadExactlyAsync(message, cancellation);
-        if ((FrameType)_header[^1] is var type && type != FrameType.Signed)
-            return (type, UnsafeByteOperations.UnsafeWrap(message));
-        var signed = Signed.Parser.ParseFrom(message);
-        return ((FrameType)signed.Type, signed.Message);
-    }
 }
