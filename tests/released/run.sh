@@ -36,7 +36,9 @@ build() {
     fail "$1 does not build"
   }
   mkdir -p "$released"
-  mv "$files/built" "$released/$1"
+  # A move between file systems is not atomic, and an interrupted one must not count as a build.
+  mv "$files/built" "$released/$1.$$"
+  mv "$released/$1.$$" "$released/$1"
 }
 
 start() {
