@@ -1,7 +1,7 @@
-// What a replica may sign, what a certificate locks and what it commits.
+// The rules that decide what a replica may sign, and which block a certificate locks or commits.
 //
 // These functions run in every replica: generate.sh compiles them to src/HotStuff.Consensus/Safety/Decisions.g.cs, and SafetyRules and the
-// rules of the variants call them. HotStuff.dfy is about what follows from them.
+// rules of the variants call them. HotStuff.dfy builds the model of the protocol on them.
 module Decisions {
   newtype {:nativeType "long"} View = v: int | 0 <= v < 0x8000_0000_0000_0000
 
@@ -15,7 +15,7 @@ module Decisions {
     view > thanView || (view == thanView && phase > thanPhase)
   }
 
-  // Whether a certificate lets a replica sign in this view: only in its current one.
+  // A replica signs only in its current view.
   predicate IsCurrent(view: View, current: View) { view == current }
 
   predicate HasComplained(view: View, highestComplaint: View) { view <= highestComplaint }
@@ -23,13 +23,13 @@ module Decisions {
   // Whether the replica may have signed in this view and forgotten it.
   predicate IsForgotten(view: View, floor: View) { view <= floor }
 
-  // After lost votes, the lock is lost, too. A certificate from above the floor stands for it.
+  // A replica that lost votes has also lost its lock. A certificate from above the floor replaces that lock.
   predicate ReplacesLostLock(justify: View, floor: View) { floor == 0 || justify > floor }
 
   // The paper's safeNode, algorithm 1, lines 26 and 27.
   predicate SafeNode(justify: View, lock: View, extendsLock: bool) { extendsLock || justify > lock }
 
-  // HotStuff-2: the highest certificate that the replica knows, or a later one.
+  // HotStuff-2: the justify must be at least as high as the lock, which is the replica's highest certificate.
   predicate NotBelowLock(justify: View, lock: View) { justify >= lock }
 
   // The floor, above the highest view in any signature or certificate that a replica has seen after it lost votes.
@@ -57,7 +57,7 @@ module Decisions {
   // Algorithm 3, lines 16 to 18: three certified blocks of consecutive views.
   predicate IsThreeChain(first: View, second: View, third: View) { IsNext(second, first) && IsNext(third, second) }
 
-  // HotStuff-2: two.
+  // HotStuff-2: two certified blocks of consecutive views.
   predicate IsTwoChain(first: View, second: View) { IsNext(second, first) }
 
   // Algorithm 2, line 33.

@@ -31,7 +31,7 @@ module Epochs {
     ensures x.IsClosed()
   {}
 
-  // Whatever was committed in the epoch is below its end.
+  // Every block that was committed in the epoch is the closing block or one of its ancestors.
   lemma AllIsBelowTheEnd(c: Setting, s: State, closing: Block, r: Replica, block: Block)
     requires Inv(c, s) && IsEnd(c, s, closing) && c.committee.IsHonest(r) && r in s.locals && block in s.locals[r].committed
     ensures Extends(closing, block)
@@ -66,8 +66,8 @@ module Epochs {
 
   // ---------- the whole chain ------------------------------------------------------------------------------------------------------
 
-  // Each epoch has its own committee, of which at most f are Byzantine until its end is certified. It begins with what closed the one
-  // before.
+  // Each epoch has its own committee, of which at most f members are Byzantine until the epoch's end is certified. An epoch starts from the
+  // change that closed the previous epoch.
   datatype Epoch = Epoch(c: Setting, s: State, closing: Block)
 
   ghost predicate Chain(epochs: seq<Epoch>) {
@@ -75,7 +75,7 @@ module Epochs {
       Inv(epochs[i].c, epochs[i].s) && (i < |epochs| - 1 ==> IsEnd(epochs[i].c, epochs[i].s, epochs[i].closing))
   }
 
-  // What a replica has executed: all earlier epochs up to their ends, and this one up to a block.
+  // The blocks that a replica has executed: all earlier epochs up to their ends, and this epoch up to the given block.
   ghost predicate Executed(epochs: seq<Epoch>, i: nat, block: Block) {
     i < |epochs| && exists r :: Committed(epochs[i], r, block)
   }
@@ -83,7 +83,7 @@ module Epochs {
     e.c.committee.IsHonest(r) && r in e.s.locals && block in e.s.locals[r].committed
   }
 
-  // Of two replicas one has executed all that the other has, in the same order.
+  // Of the histories that two replicas have executed, one is a prefix of the other.
   lemma OneChain(epochs: seq<Epoch>, i: nat, a: Block, j: nat, b: Block)
     requires Chain(epochs) && Executed(epochs, i, a) && Executed(epochs, j, b) && i <= j
     ensures i == j ==> AreOneChain(a, b)
@@ -167,7 +167,7 @@ module Epochs {
     }
   }
 
-  // Each block that a salvage gives up has a valid checkpoint certificate that is not in the history.
+  // Each block that a salvage abandons has a valid checkpoint certificate that is not in the history.
   lemma SignaturesAreNotEnough(h: History, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
     requires h.Ok() && Executed(h.epochs, |h.epochs| - 1, lost) && !Extends(resumed.closing, lost)
     ensures IsSigned(Salvage(h, resumed, next), p) && !Salvage(h, resumed, next).Includes(p.epoch, p.block)

@@ -1,10 +1,10 @@
 // The fast protocol: one round of votes commits a block, for n >= 5f - 1 replicas of which at most f are Byzantine.
 //
-// A leader extends the certified block of the view before. Without one it collects statuses, the last votes of n - f replicas, and extends
-// the block that they select.
+// A leader extends the certified block of the previous view. If there is none, the leader collects statuses (the last votes of n - f
+// replicas), and extends the block that they select.
 //
-// As in HotStuff.dfy a step of an honest replica is one change of its safety record, so a crash is no step. Byzantine replicas have signed
-// everything from the start.
+// As in HotStuff.dfy, a step of an honest replica is one change of its safety record, so a crash needs no step of its own. Byzantine
+// replicas have signed every possible message from the start.
 include "Quorums.dfy"
 
 module Fast {
@@ -12,7 +12,7 @@ module Fast {
 
   type View = nat
 
-  // `id` stands for whatever else a block says, its justify included: blocks that differ in it are different.
+  // `id` represents the rest of the block, including its justify. Blocks with different ids are different blocks.
   datatype Block = Genesis | Node(view: View, parent: Block, id: nat)
   {
     function View(): View { if Genesis? then 0 else view }
@@ -32,7 +32,7 @@ module Fast {
   // The blocks that replicas name in their statuses for one view.
   type Named = map<Replica, Block>
 
-  // Two blocks of the view are named. If both are valid, its leader has signed both and is Byzantine.
+  // The statuses name two blocks of the view. If both are valid, the view's leader has signed both and is Byzantine.
   predicate ShowsTwo(named: Named, view: View) {
     exists r <- named.Keys, q <- named.Keys :: named[r].View() == view && named[q].View() == view && named[r] != named[q]
   }
@@ -79,7 +79,7 @@ module Fast {
     block.Node? && (block in s.proposals || c.leader(block.view) in c.byzantine)
   }
 
-  // No signature of a leader is asked for on the named blocks. It is enough that the selected one is valid.
+  // The named blocks need no leader's signature. It is enough that the selected block is valid.
   ghost predicate HaveNamed(c: Setting, s: State, view: View, named: Named) {
     forall r <- named.Keys :: r < c.size && (Status(r, view, named[r]) in s.statuses || r in c.byzantine)
   }
@@ -203,7 +203,7 @@ module Fast {
 
   // ---------- the selection keeps committed blocks ---------------------------------------------------------------------------------
 
-  // Without the leader that signed two blocks at most 2f - 1 replicas have not voted for x, and at least 2f of those that count have.
+  // If the equivocating leader is ignored, at most 2f - 1 replicas have not voted for x, and at least 2f of the counted replicas have.
   lemma CommittedHasMost(c: Setting, x: Block, other: Block, voters: set<Replica>, named: Named)
     requires c.Ok() && Below(named.Keys, c.size) && Below(voters, c.size)
     requires c.leader(x.View()) in c.byzantine && voters !! c.byzantine && |voters| >= c.size - 2 * c.faulty
@@ -243,7 +243,7 @@ module Fast {
     }
   }
 
-  // The core: every valid block of a later view extends a committed one.
+  // The main lemma: every valid block of a later view extends a committed block.
   lemma CommittedIsForever(c: Setting, s: State, x: Block, b: Block)
     requires Inv(c, s) && IsCertified(c, s, x) && IsValid(c, s, b) && (b == x || b.View() > x.View())
     ensures Extends(b, x)
@@ -264,7 +264,7 @@ module Fast {
     }
   }
 
-  // ---------- every step keeps the invariant ---------------------------------------------------------------------------------------
+  // ---------- every step preserves the invariant -----------------------------------------------------------------------------------
 
   ghost predicate Grows(s: State, t: State) { s.votes <= t.votes && s.statuses <= t.statuses && s.proposals <= t.proposals }
 
@@ -414,7 +414,7 @@ module Fast {
     Continue(c, s, t);
   }
 
-  // Four replicas, of which 3 leads view 1 and is Byzantine.
+  // Four replicas. Replica 3 leads view 1 and is Byzantine.
   ghost function FourReplicas(): Setting { Setting(4, 1, {3}, view => if view == 1 then 3 else 0) }
 
   lemma TwoVotesAndByzantine(s: State, x: Block)

@@ -1,7 +1,7 @@
-// HotStuff as docs/protocol.md describes it: chained, hotstuff2 and basic, with this project's modifications of the papers.
+// The model of chained, hotstuff2 and basic, with this project's modifications of the papers (docs/internals/protocol.md).
 //
-// A step of an honest replica is one change of its safety record, as it is written to disk before anything that was signed leaves. So a
-// crash is no step: the record is all that survives it. Byzantine replicas have signed everything from the start.
+// A step of an honest replica is one change of its safety record, which is written to disk before any signature is sent. A crash needs no
+// step of its own, because only the record survives it. Byzantine replicas have signed every possible message from the start.
 include "Quorums.dfy"
 include "Decisions.dfy"
 
@@ -17,7 +17,7 @@ module HotStuff {
 
   // The parent is the block that the justify certifies, in any phase: no dummy blocks fill skipped views. Opening is the epoch's first
   // block.
-  // `id` stands for whatever else a block says: blocks that differ in it are different.
+  // `id` represents the rest of the block. Blocks with different ids are different blocks.
   datatype Block = Opening | Node(view: View, parent: Block, phase: Phase, content: Content, id: nat)
   {
     function View(): View { if Opening? then 0 else view }
@@ -28,7 +28,7 @@ module HotStuff {
 
   ghost predicate Extends(block: Block, ancestor: Block) { block == ancestor || (block.Node? && Extends(block.parent, ancestor)) }
 
-  // What honest replicas check of a block before they vote. `given` are the commands that clients have signed.
+  // The checks that an honest replica makes before it votes for a block. `given` are the commands that clients have signed.
   ghost predicate IsAcceptable(given: iset<nat>, block: Block) {
     block.Node? && block.view > block.parent.View()
     && (block.parent.IsClosed() ==> block.content.Nothing?)
@@ -41,21 +41,21 @@ module HotStuff {
   datatype Complaint = Complaint(replica: Replica, view: View)
   datatype Proposal = Proposal(replica: Replica, block: Block)
 
-  // That a replica has signed a vote or a complaint in a view.
+  // Records that a replica has signed a vote or a complaint in a view.
   datatype Trace = Trace(replica: Replica, view: View)
 
   // The safety record. `current` is the view that its highest certificates open.
   datatype Record = Record(
     votedView: View, votedPhase: Phase, complained: View, proposed: View, lock: Block, current: View, floor: View)
 
-  // Sound: it knows all that it signed. Lost: its disk lost writes, and it signs no votes. Floored: it has a floor, and knows no
-  // certificate above it.
+  // Sound: the replica's record covers all its signatures. Lost: its disk lost writes, and it signs no votes. Floored: it has a floor, and
+  // knows no certificate above that floor.
   datatype Memory = Sound | Lost | Floored
 
-  // `losses` counts how often the replica lost its record, and `past` is all that anybody had signed when it did so last.
+  // `losses` counts how often the replica lost its record, and `past` holds the signatures of all replicas at the time of the last loss.
   datatype Local = Local(record: Record, memory: Memory, losses: nat, past: set<Trace>, committed: set<Block>)
 
-  // The answer to a recovery request: the sender's highest certificates, which open `shown` + 1 at most.
+  // The response to a recovery request. The sender's highest certificates open no view above `shown` + 1.
   datatype Answer = Answer(to: Replica, loss: nat, sender: Replica, isSound: bool, shown: View)
 
   datatype State = State(
@@ -82,7 +82,7 @@ module HotStuff {
   }
   ghost predicate IsGivenUp(c: Setting, s: State, view: View) { c.committee.IsQuorum(Complainers(c, s, view)) }
 
-  // The view that a quorum certificate opens: the next one when it ends its view, otherwise its own, which a quorum has entered.
+  // A quorum certificate of the last phase opens the next view. Any other opens its own view, because a quorum has entered that view.
   ghost predicate Opens(c: Setting, block: Block, phase: Phase, view: View) {
     if block.Opening? || phase == LastPhase(c.variant) then IsNext(view, block.View()) else view == block.View()
   }
@@ -146,7 +146,7 @@ module HotStuff {
     t == s.(locals := With(s, r, record.(current := Later(view, record.current))))
   }
 
-  // A certificate moves the lock once its block is here, which may be later.
+  // A certificate moves the lock once the replica has the certified block, which may arrive after the certificate.
   ghost predicate MoveLock(c: Setting, s: State, t: State, r: Replica, block: Block, phase: Phase) {
     Exists(c, s, r) && IsCertified(c, s, block, phase)
     && var record := s.locals[r].record;
@@ -154,7 +154,7 @@ module HotStuff {
     MovesLock(locked.View(), record.lock.View()) && t == s.(locals := With(s, r, record.(lock := locked)))
   }
 
-  // What a vote relies on: in the first phase of a view the justify, in a later one the certificate of the phase before.
+  // The certificate that a vote relies on: the justify in the first phase of a view, and otherwise the certificate of the previous phase.
   function Relied(variant: Variant, block: Block, phase: Phase): (Block, Phase)
     requires block.Node?
   { if phase <= FirstPhase(variant) then (block.parent, block.phase) else (block, phase - 1) }
@@ -178,7 +178,7 @@ module HotStuff {
                locals := With(s, r, record.(votedView := block.view, votedPhase := phase)))
   }
 
-  // Gives up the current view. Also a replica that lost votes does.
+  // The replica sends a timeout vote for its current view. A replica that lost votes may do this too.
   ghost predicate Complain(c: Setting, s: State, t: State, r: Replica, view: View) {
     Exists(c, s, r)
     && var record := s.locals[r].record;
@@ -188,8 +188,8 @@ module HotStuff {
                locals := With(s, r, record.(complained := Later(view, record.complained))))
   }
 
-  // Who votes before its turn to lead reserves the next view in the record. So its proposal may leave before the certificate that opens
-  // the view is in the record, and after a crash it proposes nothing in that view.
+  // When the next leader votes, it reserves the next view in its record. It may therefore send its proposal before the certificate that
+  // opens the view is in the record. After a crash, it proposes nothing in that view.
   ghost predicate Propose(c: Setting, s: State, t: State, r: Replica, block: Block) {
     Exists(c, s, r) && !s.locals[r].memory.Lost? && block.Node?
     && var record := s.locals[r].record;
@@ -209,12 +209,12 @@ module HotStuff {
   ghost predicate HaveSigned(c: Setting, signed: set<Trace>, q: set<Replica>, view: View) {
     forall r | r in q && c.committee.IsHonest(r) :: Trace(r, view) in signed
   }
-  // Whether a view can have been entered: a quorum has signed in the one before.
+  // A replica can have entered a view only if a quorum has signed in the previous view.
   ghost predicate CanBeCurrent(c: Setting, signed: set<Trace>, view: View) {
     view <= 1 || exists q: set<Replica> :: c.committee.IsQuorum(q) && HaveSigned(c, signed, q, view - 1)
   }
 
-  // A disk lost writes, and an older record takes the place of the latest one. All that is asked of it is that its certificates are real.
+  // A disk lost writes, so an older record replaces the latest one. The model assumes only that its certificates are genuine.
   ghost predicate Lose(c: Setting, s: State, t: State, r: Replica, older: Record) {
     Exists(c, s, r) && older.current <= s.locals[r].record.current
     && t == s.(locals := s.locals[r := Local(older, Lost, s.locals[r].losses + 1, s.signed, s.locals[r].committed)])
@@ -227,7 +227,7 @@ module HotStuff {
     && t == s.(answers := s.answers + {answer})
   }
 
-  // A quorum of others has answered, and the replica has a floor. Of those that answered at most f are Byzantine or have lost votes
+  // A quorum of other replicas has responded, and the replica sets its floor. At most f of the responders are Byzantine or have lost votes
   // themselves.
   ghost predicate Recover(c: Setting, s: State, t: State, r: Replica, answers: set<Answer>, highest: View) {
     Exists(c, s, r) && s.locals[r].memory.Lost? && highest < 0x7fff_ffff_ffff_fffd

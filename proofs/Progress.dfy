@@ -1,6 +1,6 @@
 // No reachable state is a dead end: whatever Byzantine replicas have done, the honest ones can decide another block by themselves.
 //
-// That is the part of liveness which does not depend on time. docs/proofs.md has the rest.
+// This is the part of liveness that does not depend on time. The rest is in docs/internals/proofs.md, "Liveness".
 include "Steps.dfy"
 
 module Progress {
@@ -10,7 +10,7 @@ module Progress {
   import opened Safety
   import opened Steps
 
-  // ---------- what holds of a replica that never lost its record -------------------------------------------------------------------
+  // ---------- invariants of a replica that never lost its record -------------------------------------------------------------------
 
   ghost predicate IsOpened(c: Setting, s: State, view: View) {
     view == 1
@@ -110,11 +110,11 @@ module Progress {
     }
   }
 
-  // ---------- what the honest replicas do ------------------------------------------------------------------------------------------
+  // ---------- steps of the honest replicas -----------------------------------------------------------------------------------------
 
   const Last: View := 0x7fff_ffff_ffff_fff0
 
-  // No honest replica has lost its record, and the views are not used up.
+  // No honest replica has lost its record, and no view number is about to overflow.
   ghost predicate IsWhole(c: Setting, s: State) {
     IsReached(c, s) && forall r | c.committee.IsHonest(r) :: s.locals[r].losses == 0 && s.locals[r].record.current < Last
   }
@@ -135,7 +135,7 @@ module Progress {
     { if c.committee.IsHonest(r) && s.locals[r].record.current > view { view := s.locals[r].record.current; } }
   }
 
-  // Of the locks that honest replicas have, the highest is certified, and none of the others conflicts with it in a later view.
+  // There is a certified block whose view is at least that of every honest replica's lock.
   lemma HighestLock(c: Setting, s: State) returns (lock: Block, phase: Phase)
     requires IsWhole(c, s)
     ensures IsCertified(c, s, lock, phase)
@@ -154,13 +154,13 @@ module Progress {
     }
   }
 
-  // Records in all but the view.
+  // The honest replicas differ between the two states only in their current views.
   ghost predicate SameButView(c: Setting, s: State, t: State) {
     forall r | c.committee.IsHonest(r) :: r in s.locals && r in t.locals
       && t.locals[r] == s.locals[r].(record := s.locals[r].record.(current := t.locals[r].record.current))
   }
 
-  // Whoever is behind learns the certificate that opened the highest view.
+  // Every lagging replica learns the certificate that opened the highest view.
   lemma AllEnter(c: Setting, s: State, view: View) returns (t: State)
     requires IsWhole(c, s) && IsOpened(c, s, view) && 1 <= view < Last
     requires forall r | c.committee.IsHonest(r) :: s.locals[r].record.current <= view
@@ -189,7 +189,7 @@ module Progress {
     }
   }
 
-  // They give up the view together: a fresh one begins, in which nobody has signed anything.
+  // All honest replicas time out. This opens a new view, in which none of them has signed anything.
   lemma AllGiveUp(c: Setting, s: State, view: View) returns (t: State)
     requires IsWhole(c, s) && 1 <= view < Last - 1 && forall r | c.committee.IsHonest(r) :: InView(c, s, r, view)
     ensures IsWhole(c, t) && Grows(s, t) && IsOpened(c, t, view + 1)
@@ -225,14 +225,14 @@ module Progress {
     ensures |q| >= n
   { if n > 0 { SizeOfAll(q - {n - 1}, n - 1); } }
 
-  // All are in a view in which they have not voted in this phase or a later one, and their locks are not above this block.
+  // All honest replicas are in the view, have not voted in this phase or a later one, and have no lock above `lock`.
   ghost predicate AreReady(c: Setting, s: State, view: View, phase: Phase, lock: Block) {
     forall r | c.committee.IsHonest(r) ::
       InView(c, s, r, view) && IsLater(view, phase, s.locals[r].record.votedView, s.locals[r].record.votedPhase)
       && s.locals[r].record.complained < view && s.locals[r].record.lock.View() <= lock.View()
   }
 
-  // The replica's last vote is this one.
+  // The replica's last vote is for this block and phase.
   ghost predicate HasVoted(c: Setting, s: State, r: Replica, block: Block, phase: Phase)
     requires block.Node?
   {
@@ -241,7 +241,7 @@ module Progress {
     record.votedView == block.view && record.votedPhase == phase && record.complained < block.view && record.lock.View() <= block.view
   }
 
-  // All vote for a block in a phase.
+  // All honest replicas vote for the block in this phase.
   lemma AllVote(c: Setting, s: State, block: Block, phase: Phase) returns (t: State)
     requires IsWhole(c, s) && IsAcceptable(c.given, block) && IsPhase(c.variant, phase)
     requires var (certified, before) := Relied(c.variant, block, phase);
@@ -308,7 +308,7 @@ module Progress {
     }
   }
 
-  // A view whose leader is honest: all vote for its block, in all phases, and enter the next view.
+  // A view with an honest leader: all honest replicas vote for its block in every phase, and enter the next view.
   lemma GoodView(c: Setting, s: State, parent: Block, phase: Phase, view: View) returns (t: State, block: Block)
     requires IsWhole(c, s) && IsCertified(c, s, parent, phase) && parent.View() < view < Last - 1
     requires AreReady(c, s, view, FirstPhase(c.variant), parent)

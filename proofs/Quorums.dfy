@@ -27,7 +27,7 @@ module Quorums {
     ghost predicate IsQuorum(q: set<Replica>) { Below(q, size) && |q| >= size - MaxFaulty() }
     ghost predicate IsHonest(r: Replica) { r < size && r !in byzantine }
 
-    // Two quorums share more than f replicas, so one that is none of any f.
+    // Two quorums share more than f replicas, so they share a replica outside any set of f faulty ones.
     lemma Shared(a: set<Replica>, b: set<Replica>, faulty: set<Replica>) returns (r: Replica)
       requires size > 0 && IsQuorum(a) && IsQuorum(b) && |faulty| <= MaxFaulty()
       ensures r in a && r in b && r !in faulty

@@ -1,4 +1,4 @@
-// Linearizable reads without a block (docs/reads.md).
+// Linearizable reads without a block (docs/internals/reads.md).
 //
 // `before` is the state when a read begins. Each honest replica takes its tip in some later state of its own.
 include "Safety.dfy"

@@ -1,7 +1,7 @@
-// The model as a program: it takes the steps of real replicas one after the other, and accepts a step only if it is one of HotStuff.dfy.
+// The model as an executable checker. It replays the steps of real replicas in order, and accepts only steps that HotStuff.dfy allows.
 //
-// generate.sh compiles it to src/HotStuff.Simulation/Model/Replay.g.cs. Blocks, replicas and views about which somebody complained have
-// numbers. Everything is in arrays of native numbers, so that the program needs no library.
+// generate.sh compiles it to src/simulation/HotStuff.Simulation/Model/Replay.g.cs. Blocks, replicas and views with complaints are
+// identified by indexes. All data is in arrays of native integers, so that the compiled code does not need Dafny's runtime library.
 include "Steps.dfy"
 
 module Replays {
@@ -24,7 +24,8 @@ module Replays {
   ghost function ContentOf(kind: Kind, id: nat): Content { if kind == 0 then Nothing else if kind == 1 then Commands(id) else Change(id) }
   ghost function MemoryOf(recall: Recall): Memory { if recall == 0 then Sound else if recall == 1 then Lost else Floored }
 
-  // Who has signed each of many statements, which are in rows: a block's votes in each phase, and in the last column a view's complaints.
+  // A tally records the signers of each statement. A row has a column for a block's votes in each phase, and a last column for a view's
+  // complaints.
   const Columns: Index := 5
   const OfComplaints: Index := 4
 
@@ -95,7 +96,7 @@ module Replays {
     }
   }
 
-  // The registers of a replica's record, but for the lock.
+  // The fields of a replica's safety record, except for the lock.
   const VotedView: Index := 0
   const VotedPhase: Index := 1
   const Complained: Index := 2
@@ -138,8 +139,8 @@ module Replays {
     const proposals: array<Index>
     const memories: array<Recall>
 
-    // How often a replica lost its record, and by replica and sender the answers since: to which loss, whether the sender was sound, and
-    // what it showed.
+    // How often each replica lost its record, and the recovery responses by replica and sender: the loss that a response belongs to,
+    // whether its sender was sound, and the view that it showed.
     const losses: array<Index>
     const answered: array2<Index>
     const sound: array2<bool>
@@ -222,7 +223,7 @@ module Replays {
       && SettingIsValid() && BlocksAreValid() && TallyIsValid() && RecordsAreValid() && AnswersAreValid() && Inv(c, s)
     }
 
-    // Nothing but a step of the model has happened.
+    // An accepted call takes one step of the model, and a rejected call leaves the state unchanged.
     twostate predicate Took(accepted: bool)
       reads this
     { c == old(c) && if accepted then Next(c, old(s), s) else s == old(s) }
@@ -296,7 +297,7 @@ module Replays {
       return true;
     }
 
-    // A view about which somebody complains.
+    // Registers a view about which a replica complains.
     method AddView(view: View) returns (added: bool)
       requires Valid()
       modifies this, ended
@@ -356,7 +357,7 @@ module Replays {
 
     // ---------- steps ----------------------------------------------------------------------------------------------------------------
 
-    // The block that a certificate locks, as Locked says.
+    // The block that a certificate locks, as defined by Locked.
     function LockOf(block: Index, phase: Phase): Index
       requires Valid() && block < blocks
       reads Objects()
@@ -501,7 +502,7 @@ module Replays {
       return true;
     }
 
-    // Commits a block, because this later one is certified in this phase.
+    // Commits a block, given the later block and the phase whose certificate decides it.
     method Commit(r: Index, block: Index, last: Index, phase: Phase) returns (accepted: bool)
       requires Valid()
       modifies this
@@ -531,7 +532,7 @@ module Replays {
 
     // ---------- lost records ---------------------------------------------------------------------------------------------------------
 
-    // An older record takes the place of the latest one.
+    // An older record replaces the latest one.
     method Lose(
       r: Index, votedView: View, votedPhase: Phase, complained: View, proposed: View, lock: Index, current: View, floor: View
     ) returns (accepted: bool)
@@ -551,7 +552,7 @@ module Replays {
       return true;
     }
 
-    // Answers a recovery request. Only the first answer to each loss counts.
+    // Responds to a recovery request. Only a sender's first response after each loss counts.
     method Reply(r: Index, to: Index) returns (accepted: bool)
       requires Valid()
       modifies this, answered, sound, shown
@@ -568,8 +569,8 @@ module Replays {
       return true;
     }
 
-    // Sets a floor after the answers of a quorum. Of those that lost votes themselves none counts when they and the Byzantine ones are too
-    // many.
+    // Sets a floor after a quorum has responded. Responders that lost votes themselves count only if they and the Byzantine replicas
+    // together are at most f.
     method Recover(r: Index, floor: View) returns (accepted: bool)
       requires Valid()
       modifies this, registers, memories
@@ -591,7 +592,7 @@ module Replays {
       return true;
     }
 
-    // What Recover in HotStuff.dfy asks of the answers.
+    // Checks the conditions that Recover in HotStuff.dfy places on the responses.
     ghost predicate Answers(r: int, highest: View, answers: set<Answer>)
       requires r in s.locals
       reads this

@@ -1,4 +1,4 @@
-// Agreement and validity of what honest replicas commit, over every behaviour of at most f Byzantine ones.
+// Agreement and validity of the blocks that honest replicas commit, for every behaviour of at most f Byzantine replicas.
 include "HotStuff.dfy"
 
 module Safety {
@@ -8,7 +8,7 @@ module Safety {
 
   // ---------- the invariant --------------------------------------------------------------------------------------------------------
 
-  // Whoever casts this vote has a lock of this view or a later one.
+  // The lowest view that a replica's lock can have when the replica casts this vote.
   function LockWith(variant: Variant, vote: Vote): View
     requires vote.block.Node?
   { var (block, phase) := Relied(variant, vote.block, vote.phase); Locked(variant, block, phase).View() }
@@ -19,7 +19,7 @@ module Safety {
     IsPhase(c.variant, v.phase) && IsAcceptable(c.given, v.block)
     && var (block, phase) := Relied(c.variant, v.block, v.phase); IsCertified(c, s, block, phase)
   }
-  // What was voted for later extends a block at least as late as the lock.
+  // A replica's later vote is for a block whose parent is at least as high as the lock of its earlier vote.
   ghost predicate VotesAgree(c: Setting, v: Vote, w: Vote)
     requires v.block.Node? && w.block.Node?
   {
@@ -31,7 +31,7 @@ module Safety {
     && (forall v <- s.votes, w <- s.votes | v.replica == r && w.replica == r :: VotesAgree(c, v, w))
   }
 
-  // The record forbids what contradicts a vote: by the last vote and the lock, or by the floor.
+  // The safety record prevents any vote that contradicts `v`, either through its last vote and lock or through its floor.
   ghost predicate RecordCovers(c: Setting, record: Record, v: Vote)
     requires v.block.Node?
   {
@@ -48,7 +48,7 @@ module Safety {
     && (forall p <- s.proposals, q <- s.proposals | p.replica == r && q.replica == r && p.block.View() == q.block.View() :: p == q)
   }
 
-  // A view is signed in only after a quorum has signed in the one before, and with a certificate that shows it.
+  // A replica signs in a view only after a quorum has signed in the previous view, and only with a certificate that shows this.
   ghost predicate ViewsAreSound(c: Setting, s: State, r: Replica)
     requires r in s.locals
   {
@@ -64,7 +64,7 @@ module Safety {
               || (local.memory.Lost? && Trace(r, view) in local.past)))
   }
 
-  // What others have told a replica about the views in which it may have signed.
+  // The recovery responses bound the views in which a replica may have signed before it lost its record.
   ghost predicate PastIsSound(c: Setting, s: State, r: Replica)
     requires r in s.locals
   {
@@ -130,7 +130,7 @@ module Safety {
 
   // ---------- decided blocks -------------------------------------------------------------------------------------------------------
 
-  // The votes that decide a block: their voters are locked on it.
+  // The replicas whose votes decide a block are locked on that block.
   lemma DecidingVotes(c: Setting, s: State, b: Block) returns (last: Block, phase: Phase)
     requires Inv(c, s) && IsDecided(c, s, b)
     ensures last.Node? && IsCertified(c, s, last, phase) && IsPhase(c.variant, phase)
@@ -172,7 +172,7 @@ module Safety {
       }
   }
 
-  // The core: whatever is certified in the view of a decided block or later extends it.
+  // The main lemma: every block that is certified in the view of a decided block, or later, extends the decided block.
   lemma DecidedIsForever(c: Setting, s: State, b: Block, x: Block, p: Phase)
     requires Inv(c, s) && IsDecided(c, s, b) && IsCertified(c, s, x, p) && x.View() >= b.View()
     ensures Extends(x, b)
@@ -197,7 +197,7 @@ module Safety {
     forall r, q | c.committee.IsHonest(r) && c.committee.IsHonest(q) && r in s.locals && q in s.locals ::
       forall a <- s.locals[r].committed, b <- s.locals[q].committed :: AreOneChain(a, b)
   }
-  // Only what clients signed is committed, and nothing above the block that closes the epoch.
+  // Only commands that clients signed are committed, and no block is committed above the one that closes the epoch.
   ghost predicate Validity(c: Setting, s: State) {
     forall r | c.committee.IsHonest(r) && r in s.locals ::
       forall b <- s.locals[r].committed | b.Node? :: !b.parent.IsClosed() && (b.content.Commands? ==> b.content.commands in c.given)

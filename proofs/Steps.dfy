@@ -1,4 +1,4 @@
-// Every step keeps the invariant of Safety.dfy, so agreement and validity hold in every state that can be reached.
+// Every step preserves the invariant of Safety.dfy, so agreement and validity hold in every reachable state.
 include "Safety.dfy"
 
 module Steps {
@@ -7,7 +7,7 @@ module Steps {
   import opened HotStuff
   import opened Safety
 
-  // ---------- what grows stays true ------------------------------------------------------------------------------------------------
+  // ---------- monotonicity: facts that further messages preserve -------------------------------------------------------------------
 
   ghost predicate Grows(s: State, t: State) {
     s.votes <= t.votes && s.complaints <= t.complaints && s.proposals <= t.proposals && s.answers <= t.answers && s.signed <= t.signed
@@ -51,7 +51,7 @@ module Steps {
     }
   }
 
-  // ---------- what a replica does not do -------------------------------------------------------------------------------------------
+  // ---------- parts of the invariant that a step does not affect -------------------------------------------------------------------
 
   lemma VoteStaysSound(c: Setting, s: State, t: State, v: Vote)
     requires VoteIsSound(c, s, v) && Grows(s, t)
@@ -64,7 +64,7 @@ module Steps {
     ensures VotesAreSound(c, t, r)
   { forall v | v in t.votes && v.replica == r ensures VoteIsSound(c, t, v) { VoteStaysSound(c, s, t, v); } }
 
-  // Signed only in views that can be current, and no more than in `s` and in this view.
+  // If a replica's only new signature is in a view that satisfies CanBeCurrent, all views in which it has signed still satisfy it.
   lemma ViewsStayOpen(c: Setting, s: State, t: State, r: Replica, view: View)
     requires Inv(c, s) && Grows(s, t) && Exists(c, s, r) && CanBeCurrent(c, s.signed, view)
     requires forall u: View | Trace(r, u) in t.signed :: Trace(r, u) in s.signed || u == view
@@ -94,7 +94,7 @@ module Steps {
     }
   }
 
-  // A replica that does nothing stays sound, whatever another one does, as long as it hears no answer.
+  // A step of another replica preserves this replica's invariant, provided that the step adds no recovery response.
   lemma OthersStaySound(c: Setting, s: State, t: State, r: Replica)
     requires Inv(c, s) && Grows(s, t) && c.committee.IsHonest(r) && r in t.locals && t.locals[r] == s.locals[r] && t.answers == s.answers
     requires forall v <- t.votes | v.replica == r :: v in s.votes
@@ -121,7 +121,7 @@ module Steps {
     r := c.committee.Shared(q, q, c.committee.byzantine);
   }
 
-  // What could be current before can still be.
+  // If CanBeCurrent holds for a view, it holds for every earlier view.
   lemma EarlierViews(c: Setting, s: State, view: View, earlier: View)
     requires Inv(c, s) && CanBeCurrent(c, s.signed, view) && earlier <= view
     ensures CanBeCurrent(c, s.signed, earlier)
@@ -162,8 +162,8 @@ module Steps {
     assert HaveSigned(c, s.signed, q, ended);
   }
 
-  // The floor is above each view that was open when the record was lost: among those that answered is one that had signed in the view
-  // before it.
+  // The floor covers every view that could be current when the record was lost, because one of the responders had signed in the previous
+  // view.
   lemma FloorIsAboveOpen(c: Setting, s: State, t: State, r: Replica, answers: set<Answer>, highest: View, view: View)
     requires Inv(c, s) && Recover(c, s, t, r, answers, highest) && CanBeCurrent(c, s.locals[r].past, view)
     ensures view <= FloorAbove(highest)
@@ -180,7 +180,7 @@ module Steps {
     }
   }
 
-  // And so above all that the replica signed.
+  // The floor therefore covers every view in which the replica has signed.
   lemma FloorIsHighEnough(c: Setting, s: State, t: State, r: Replica, answers: set<Answer>, highest: View, view: View)
     requires Inv(c, s) && Recover(c, s, t, r, answers, highest) && Trace(r, view) in s.signed
     ensures view <= FloorAbove(highest)
@@ -394,7 +394,7 @@ module Steps {
     InvImpliesValidity(c, states[i]);
   }
 
-  // What else holds of honest replicas: no vote in a view after a complaint about it, and one proposal in a view, also after lost records.
+  // An honest replica never votes in a view after complaining about it, and proposes one block per view, even after losing its record.
   lemma NoVoteAfterComplaint(c: Setting, s: State, t: State, r: Replica, block: Block, phase: Phase, extendsLock: bool, view: View)
     requires Inv(c, s) && CastVote(c, s, t, r, block, phase, extendsLock) && Complaint(r, view) in s.complaints
     ensures view < block.view

@@ -1,4 +1,4 @@
-// The theorems are about something: in each variant there is a behaviour in which a replica commits a block, one of four being dead.
+// The theorems are not vacuous: each variant has a behaviour in which a replica commits a block while one of four replicas is down.
 include "Steps.dfy"
 
 module Witness {
@@ -20,7 +20,7 @@ module Witness {
 
   ghost function FourReplicas(variant: Variant): Setting { Setting(variant, Committee(4, {}), iset{}) }
 
-  // Replicas 0, 1 and 2 are alike; 3 does nothing.
+  // Replicas 0, 1 and 2 have the same record. Replica 3 does nothing.
   ghost predicate AreAlike(s: State, record: Record) {
     forall r | 0 <= r < 3 :: r in s.locals && s.locals[r].record == record && s.locals[r].memory.Sound?
   }
@@ -32,7 +32,7 @@ module Witness {
     assert Behaviour(FourReplicas(variant), [s]);
   }
 
-  // The three vote, learn the certificate, and lock what it locks.
+  // Replicas 0, 1 and 2 vote, learn the certificate, and move their locks.
   lemma Round(variant: Variant, s: State, record: Record, block: Block, phase: Phase, view: View) returns (t: State, after: Record)
     requires IsReached(FourReplicas(variant), s) && AreAlike(s, record)
     requires IsPhase(variant, phase) && IsAcceptable(iset{}, block)
