@@ -136,7 +136,7 @@ const failures = {
   12: 'no room for the response',
 };
 
-// Throws unless the bytes are a request and a result of a typed service (docs/reference/typed-format.md).
+// Throws unless the bytes are a request and a result of a typed service (docs/internals/typed-encoding.md).
 function readTyped(command, stored) {
   const isCommand = command[0] === 1 || command[0] === 2;
   const call = command.subarray(isCommand ? 25 : 1);

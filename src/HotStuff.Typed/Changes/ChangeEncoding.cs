@@ -14,7 +14,7 @@ internal enum ChangeCause : byte
 }
 
 /// <summary>
-/// The stored form of a change in both typed formats (docs/reference/typed-format.md). A feed that was migrated contains both.
+/// The stored form of a change in both typed formats (docs/internals/typed-encoding.md). A feed that was migrated contains both.
 /// </summary>
 internal sealed class ChangeEncoding(Declarations declarations)
 {

@@ -4,7 +4,7 @@ using System.Text;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// The first byte of a request (docs/reference/typed-format.md). Old and new binaries must interpret every byte sequence identically.
+/// The first byte of a request (docs/internals/typed-encoding.md). Old and new binaries must interpret every byte sequence identically.
 /// </summary>
 internal enum RequestKind : byte
 {

@@ -8,7 +8,7 @@ namespace HotStuff.Typed;
 
 /// <summary>
 /// The JSON format of records in each version of the rules. Members of later versions are treated as unknown, just as an older binary
-/// treats them. These options determine the bytes of every user's state (docs/reference/typed-format.md).
+/// treats them. These options determine the bytes of every user's state (docs/internals/typed-encoding.md).
 /// </summary>
 internal static class TypedJson
 {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Typed;
 
-/// <summary>The second byte of internal keys, which are not table rows. Their first byte is 0 (docs/reference/typed-format.md).</summary>
+/// <summary>The second byte of internal keys, which are not table rows. Their first byte is 0 (docs/internals/typed-encoding.md).</summary>
 internal enum OwnEntry : byte
 {
     Clock = (byte)'c',

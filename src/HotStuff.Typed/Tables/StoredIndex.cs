@@ -3,7 +3,7 @@ using System.Text;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// The entries of one index of a table (docs/reference/typed-format.md). An entry is a key without a value: the prefix, the index key and
+/// The entries of one index of a table (docs/internals/typed-encoding.md). An entry is a key without a value: the prefix, the index key and
 /// the row's key. A unique index has the same entries, so it can hold duplicates that are older than the index.
 /// </summary>
 internal sealed class StoredIndex(string table, IndexDeclaration declaration)
