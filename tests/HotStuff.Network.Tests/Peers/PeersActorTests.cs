@@ -252,28 +252,33 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void Two_processes_with_one_key_are_told_from_a_restart_because_the_first_still_answers_new_challenges()
+    public void A_second_process_that_keeps_using_a_key_while_the_first_still_answers_is_evidence()
     {
         var first = Challenge(1);
         _actor.Tell(ProofOf(1, first));
-        Assert.NotEqual(first.Nonce, Restart(1).Nonce);
-        Clock.Advance(PeersActor.HelloInterval);
-        var second = Challenge(1);
-        Assert.Empty(_evidence.Evidence);
-        _actor.Tell(ProofOf(1, second));
+        for (var round = 0; round < 3; round++)
+        {
+            var fresh = Restart(1);
+            Assert.NotEqual(first.Nonce, fresh.Nonce);
+            Assert.Empty(_evidence.Evidence);
+            _actor.Tell(ProofOf(1, fresh));
+        }
+
         Assert.Equal([new DoubleProcess(new ReplicaId(1), Instance(1), 0x777)], _evidence.Evidence);
     }
 
     [Fact]
-    public void An_old_challenge_over_the_connection_of_the_living_process_is_no_evidence()
+    public void A_delayed_challenge_of_a_stopped_process_is_no_evidence_after_any_number_of_restarts()
     {
-        var connection = new RecordedSource();
-        _actor.Tell(ProofOf(1, Challenge(1)) with { Source = connection });
-        Clock.Advance(PeersActor.HelloInterval);
-        _actor.Tell(HelloOf(1, 0x777, 5) with { Source = connection });
-        Receive<LinkProof>(1);
-
-        _actor.Tell(ProofOf(1, Challenge(1)) with { Source = connection });
+        _actor.Tell(ProofOf(1, Challenge(1)));
+        for (UInt128 successor = 1; successor <= 4; successor++)
+        {
+            _actor.Tell(ProofOf(1, Restart(1), instance: successor));
+            Clock.Advance(PeersActor.HelloInterval);
+            _actor.Tell(HelloOf(1, Instance(1), 5));
+            Receive<LinkProof>(1);
+            _actor.Tell(ProofOf(1, Challenge(1), instance: successor));
+        }
 
         Assert.Empty(_evidence.Evidence);
     }

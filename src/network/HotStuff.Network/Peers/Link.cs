@@ -42,8 +42,8 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// <summary>Another instance that has used the peer's key since the last proof.</summary>
     public UInt128? Rival { get; private set; }
 
-    /// <summary>The connection over which <see cref="Rival"/> was named.</summary>
-    public IFrameSource? RivalSource { get; private set; }
+    /// <summary>How often <see cref="Instance"/> has answered a challenge that a <see cref="Rival"/> caused.</summary>
+    public int Disputes { get; private set; }
 
     private LinkFeatures Features
     {
@@ -71,8 +71,8 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 
     public void Prove(LinkProof proof, IdentityProof identity)
     {
+        Disputes = Instance != proof.Instance ? 0 : Rival is null ? Disputes : Disputes + 1;
         (Identity, IsDisconnected, Expected, Instance, Nonce, Rival) = (identity, false, proof.Token, proof.Instance, null, null);
-        RivalSource = null;
         Features = proof.Features;
     }
 
@@ -105,11 +105,10 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     };
 
     /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
-    public void Doubt(UInt128 rival, IFrameSource? source)
+    public void Doubt(UInt128 rival)
     {
         if (Rival is null)
             Nonce = null;
         Rival = rival;
-        RivalSource = source;
     }
 }

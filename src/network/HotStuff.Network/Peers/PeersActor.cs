@@ -12,8 +12,8 @@ namespace HotStuff.Cluster;
 /// </summary>
 /// <remarks>
 /// A <see cref="Hello"/> may be a replay, so it revokes nothing. If it names a new instance (a restart), the peer is challenged again while
-/// its old proof stays valid. If the old instance answers, two processes share a key (<see cref="DoubleProcess"/>). Nonces and tokens go
-/// only to the genesis file's addresses. Work per peer and interval is bounded. Forged challenges do not use that budget, and forgers are
+/// its old proof stays valid. If both instances keep appearing, two processes share a key (<see cref="DoubleProcess"/>). Nonces and tokens
+/// go only to the peer's known address. Work per peer and interval is bounded. Forged challenges do not use that budget, and forgers are
 /// disconnected (<see cref="IFrameSource"/>).
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -28,6 +28,9 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     public const int AnswersPerInterval = 8;
 
     private const int TicksInReminder = 4;
+
+    // The last challenges of a stopped process can arrive after its successor's proof. Only a running process keeps sending them.
+    private const int DisputesForEvidence = 3;
 
     private Setup _setup;
     private readonly SortedDictionary<ReplicaId, Link> _links = [];
@@ -161,7 +164,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature) { Features = _setup.Features };
         link.Target.Tell(WireEncoder.Encode(proof), ActorRefs.NoSender);
         if (link.IsAuthenticated && link.Instance != hello.Instance)
-            link.Doubt(hello.Instance, hello.Source);
+            link.Doubt(hello.Instance);
         if (!link.IsAuthenticated || link.Rival is not null)
             Challenge(link);
     }
@@ -195,14 +198,13 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         var identity = new IdentityProof(proof.From, StatementOf(proof), new Signature(proof.Signature.Bytes.ToArray()));
         proof.Source?.Prove(identity);
 
-        var isNew = !link!.IsAuthenticated || link.Instance != proof.Instance;
-        // A connection belongs to one process, so a challenge that came over the same connection was an old one of that process.
-        var isSameProcess = proof.Source is not null && proof.Source == link.RivalSource;
-        if (isNew)
+        if (!link!.IsAuthenticated || link.Instance != proof.Instance)
             _log.Info("{0} at {1} has proved its identity", proof.From, HostNames.WithPort(link.Address.Host, link.Address.Port));
-        else if (!isSameProcess && link.Rival is { } rival && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival)))
-            _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", proof.From);
+        var rival = link.Rival;
         link.Prove(proof, identity);
+        if (rival is not null && link.Disputes >= DisputesForEvidence
+            && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival.Value)))
+            _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", proof.From);
         Publish();
     }
 
