@@ -26,6 +26,9 @@ internal sealed class NodeSeeds(NodeSpec spec, long first, long last) : ISimulat
     /// <summary>Whether to start no further seed after a violation.</summary>
     public bool StopsAtViolation { get; init; }
 
+    /// <summary>Called for a run with a violation as soon as it ends, one call at a time.</summary>
+    public Action<NodeRun>? OnViolation { get; init; }
+
     /// <summary>The runs with a violation, by seed.</summary>
     public IReadOnlyCollection<NodeRun> Failed => _failed.Values;
 
@@ -64,6 +67,7 @@ internal sealed class NodeSeeds(NodeSpec spec, long first, long last) : ISimulat
             {
                 _failed.Add(run.Seed, run);
                 Interlocked.Increment(ref _violated);
+                OnViolation?.Invoke(run);
             }
 
             Interlocked.Increment(ref _done);

@@ -7,8 +7,6 @@ namespace HotStuff.Laboratory;
 /// <summary>One run of <c>hotstuff simulate --nodes</c>, over the seeds from first to last, both included.</summary>
 internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, string? reportFile, CancellationToken cancellationToken)
 {
-    private const int ViolationsShown = 20;
-
     private bool HasAllFaults => NodeFaults.Names.All(spec.Faults.Contains);
 
     /// <exception cref="ProblemException">A check failed, or many seeds missed a rare path.</exception>
@@ -16,7 +14,8 @@ internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, st
     {
         foreach (var line in isTraced ? NodeWorld.Run(first, spec, isTraced).Trace : [])
             Terminal.Line(line);
-        var seeds = new NodeSeeds(spec, first, last);
+        // A long run takes hours, and a failing seed can be examined meanwhile.
+        var seeds = new NodeSeeds(spec, first, last) { OnViolation = run => Terminal.Line($"seed {run.Seed}: {run.Violation}") };
         var time = await ProgressDisplay.ShowAsync(seeds, Task.Run(() => Measure(seeds), cancellationToken));
         var report = new
         {
@@ -75,7 +74,5 @@ internal sealed class NodeSimulationRun(NodeSpec spec, long first, long last, st
         figures.AddRow("fingerprint", $"{seeds.Fingerprint:x16}");
         figures.AddRow("violations", seeds.Violated == 0 ? "[green]none[/]" : $"[red]{seeds.Violated:N0}[/]");
         Terminal.Output.Write(figures);
-        foreach (var run in seeds.Failed.Take(ViolationsShown))
-            Terminal.Line($"seed {run.Seed}: {run.Violation}");
     }
 }

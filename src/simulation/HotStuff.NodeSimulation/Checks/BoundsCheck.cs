@@ -28,9 +28,16 @@ internal sealed class BoundsCheck
 
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
     private readonly Stack<(object Value, string Name)> _pending = [];
+    private readonly Dictionary<string, long> _bytes = new(StringComparer.Ordinal);
 
     /// <summary>The bytes of the buffers, blocks, batches and entries that <see cref="FindExcess"/> has seen.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes => _bytes.Values.Sum();
+
+    /// <summary>The part of <see cref="Bytes"/> that is results kept for retries, or the state writer's copy of them.</summary>
+    public long ResultBytes => _bytes.GetValueOrDefault("SegmentResults.Encoded") + _bytes.GetValueOrDefault("StateWriter._progress");
+
+    /// <summary>The fields that hold most of <see cref="Bytes"/>.</summary>
+    public string Largest => string.Join(", ", _bytes.OrderByDescending(held => held.Value).Take(3).Select(held => $"{held}"));
 
     /// <summary>Describes a collection of the node that exceeds its bound; null if there is none.</summary>
     public string? FindExcess(ReplicaNode node, Dictionary<string, long> bounds)
@@ -84,7 +91,7 @@ internal sealed class BoundsCheck
     {
         while (_pending.TryPop(out var next))
         {
-            Bytes += BytesOf(next.Value);
+            _bytes[next.Name] = _bytes.GetValueOrDefault(next.Name) + BytesOf(next.Value);
             if (IsOwn(next.Value.GetType()) || IsPair(next.Value))
             {
                 foreach (var (field, name) in FieldsOf(next.Value.GetType()))

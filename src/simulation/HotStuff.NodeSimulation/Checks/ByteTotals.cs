@@ -14,8 +14,13 @@ internal sealed class ByteTotals(NodeWorld world)
     public void Watch(SimulatedStream stream, Machine to) => stream.Sent = bytes =>
         _sent[(stream.Owner.Machine, to)] = _sent.GetValueOrDefault((stream.Owner.Machine, to)) + bytes;
 
-    public void CheckMemory(SimulatedNode node, long bytes) =>
-        Require(node, "holds in memory", bytes, (2048 * KiB) + (world.Nodes.Count * 256 * KiB) + (4 * world.Chain.Bytes));
+    public void CheckMemory(SimulatedNode node, BoundsCheck held)
+    {
+        // Results can be much larger than their commands, so they have their own limit. The buffer of their copy grows by doubling.
+        var results = 3 * world.Operator.Epochs.Max(epoch => epoch.Limits.MaxResultBytes ?? (64L * epoch.Limits.MaxBlockBytes));
+        var bound = (2048 * KiB) + (world.Nodes.Count * 256 * KiB) + (4 * world.Chain.Bytes) + Math.Min(held.ResultBytes, results);
+        Require(node, $"holds in memory ({held.Largest})", held.Bytes, bound);
+    }
 
     public void CheckTrafficAndDisks()
     {

@@ -22,10 +22,14 @@ internal static class KnownBounds
             ((2 * window) + 16, ["ClientSession._kept"]),
             (
                 settings.Bounds.MempoolCommands,
-                ["Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients"]
+                [
+                    "Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients",
+                    "ClientQueue.Batches",
+                ]
             ),
             (settings.Consensus.MailboxPeerMessages, ["Backlog._entries"]),
             (settings.Consensus.MailboxClientMessages, ["Queue._clients"]),
+            (settings.Sync.MaxBlocks, ["Descent._newestFirst"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),

@@ -255,6 +255,6 @@ internal sealed class NodeWorld
         var check = new BoundsCheck();
         if (check.FindExcess(running, KnownBounds.Of(node.Settings, Operator.Epochs)) is { } excess)
             Fail(Checks.Bounded, $"on {node.Id}, {excess}");
-        _totals.CheckMemory(node, check.Bytes);
+        _totals.CheckMemory(node, check);
     }
 }
