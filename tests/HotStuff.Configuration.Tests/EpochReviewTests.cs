@@ -118,6 +118,7 @@ public sealed class EpochReviewTests
             ("too small for a salvage", Next with { Limits = Next.Limits with { MaxBlockBytes = 3000 } }),
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
             ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
+            ("replicas and clients up to version 0.3.0", Next with { Salvage = SomeSalvage, Limits = Next.Limits with { History = 1 } }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),
             ("may imitate another name", WithHost("b\u0435ta.example")),
         ];

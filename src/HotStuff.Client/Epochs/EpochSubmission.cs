@@ -110,11 +110,13 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return await InviteAsync(status, missing, cancellation);
 
         var readiness = new EpochReadiness(status, next.Configuration);
-        var halts = readiness.WhyNotRestored ?? readiness.WhyItWouldStop;
-        if (!Force && (halts ?? await NewKeysCheck.AskAsync(replicas, current, next, cancellation)) is { } unready)
+        if (!Force && (readiness.WhyNotRestored ?? readiness.WhyItWouldStop) is { } unready)
             return new EpochOutcome(EpochStage.Rejected, status, unready);
         if (!Force && readiness.WhyNotCaughtUp is { } behind)
             return await InviteAsync(status, behind, cancellation);
+        // Last, because one replica's claim can make the operator use Force, which must not hide the result of another check.
+        if (!Force && await NewKeysCheck.AskAsync(replicas, current, next, cancellation) is { } lacking)
+            return new EpochOutcome(EpochStage.Rejected, status, lacking);
         var outcome = LocalProposer is null ? await ProposeToAllAsync(status, cancellation) : LocalProposer(next) switch
         {
             null => new EpochOutcome(EpochStage.Submitted, status),

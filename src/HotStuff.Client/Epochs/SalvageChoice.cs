@@ -34,9 +34,12 @@ internal static class SalvageChoice
 
     /// <summary>The reports of the replicas that wait after a restore, if f+1 do; otherwise null.</summary>
     public static List<NodeStatus>? Restored(List<NodeStatus> reports, Committee committee) =>
-        reports.FindAll(replica => replica.Floor >= Salvage.FirstView && replica.View < Salvage.FirstView) is var restored
-        && restored.Count >= committee.OneHonest
-            ? restored
+        reports.FindAll(IsRestored) is var restored && restored.Count >= committee.OneHonest ? restored : null;
+
+    /// <summary>The replicas that report a block, if they may all be faulty; otherwise null.</summary>
+    public static List<ReplicaId>? OnlyHolders(List<NodeStatus> reports, BlockId block, Committee committee) =>
+        reports.FindAll(replica => replica.HighestCertified?.Block == block) is var holders && holders.Count < committee.OneHonest
+            ? holders.ConvertAll(replica => replica.Replica)
             : null;
 
     /// <summary>After a restore the decision is exact, so that no old disk can extend the history.</summary>
@@ -71,6 +74,11 @@ internal static class SalvageChoice
         var reason = WhyNotApprove(next, now, status: null);
         return reason is null || replicas is null ? reason : WhyNotApprove(next, now, await replicas.AskAsync(next: null, cancellation));
     }
+
+    // A restore sets the floor far above the view, and a salvage that does not begin skips far beyond the floor. Votes that were lost
+    // during a salvage set a floor near the view instead.
+    private static bool IsRestored(NodeStatus replica) => replica.Floor is { } floor && floor >= Salvage.FirstView
+        && (replica.View < Salvage.FirstView || replica.View.Number - floor.Number > Margin / 2);
 
     private static long Reached(ChainStatus status) => ReportsOf(status)
         .Select(replica => Math.Min(Math.Max(replica.View.Number, replica.Floor?.Number ?? 0), EpochRules.LastSalvageView.Number))

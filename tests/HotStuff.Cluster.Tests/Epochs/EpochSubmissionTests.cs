@@ -169,6 +169,27 @@ public sealed class EpochSubmissionTests
         Assert.Equal([restored, restored], SalvageChoice.Restored([restored, Report(), restored, Report()], Current.Committee));
     }
 
+    [Fact]
+    public void Replicas_still_count_as_restored_after_a_salvage_that_did_not_begin()
+    {
+        var waiting = Report() with { Floor = Salvage.ViewAt(Now) };
+        var skipped = waiting with { View = SalvageChoice.ViewFor(new ChainStatus(Current, [waiting, waiting, waiting, null]), Now).Previous };
+        var lostVotes = skipped with { Floor = skipped.View.Next };
+
+        Assert.NotNull(SalvageChoice.Restored([skipped, skipped, skipped], Current.Committee));
+        Assert.Null(SalvageChoice.Restored([lostVotes, lostVotes, lostVotes], Current.Committee));
+    }
+
+    [Fact]
+    public void It_takes_more_than_f_replicas_to_vouch_for_the_block_of_a_salvage()
+    {
+        var last = Block.GenesisCertificate(Current.ChainId);
+        var holder = Report() with { HighestCertified = last };
+
+        Assert.Equal([holder.Replica], SalvageChoice.OnlyHolders([holder, Report(), Report()], last.Block, Current.Committee));
+        Assert.Null(SalvageChoice.OnlyHolders([holder, holder, Report()], last.Block, Current.Committee));
+    }
+
     private static NextEpoch SalvageIn(View view) =>
         NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId)));
 

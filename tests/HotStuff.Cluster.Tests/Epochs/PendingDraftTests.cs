@@ -73,7 +73,17 @@ public sealed class PendingDraftTests
 
         Assert.Null(_pending.Next);
         Flood();
-        Assert.StartsWith("the change was withdrawn", _pending.Offer(Approved(_first, 0, 1, 2), default), StringComparison.Ordinal);
+        Assert.StartsWith("the change was withdrawn", _pending.Submit(Approved(_first, 0, 1, 2), default), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_change_that_consensus_has_is_not_reported_as_withdrawn()
+    {
+        Assert.Null(_pending.Submit(Approved(_first, 0, 1, 2), default));
+        Withdraw(3);
+
+        Assert.StartsWith("the change was already submitted", Withdraw(1), StringComparison.Ordinal);
+        Assert.NotNull(_pending.Next);
     }
 
     [Fact]

@@ -123,9 +123,8 @@ internal sealed class EpochOperations(
 
         // Without its new validators connected, the epoch might have no quorum.
         var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one, current)).ToList();
-        // A change that needs no invitation may begin although another one is pending.
-        var declined = Update(current, consensus, pending =>
-            pending.Offer(next, _time.GetElapsedTime(0)) is { } why && (absent.Count > 0 || pending.IsWithdrawn(next.Digest)) ? why : null);
+        var now = _time.GetElapsedTime(0);
+        var declined = Update(current, consensus, pending => absent.Count > 0 ? pending.Offer(next, now) : pending.Submit(next, now));
         if (declined is not null)
             return declined;
         if (absent.Count > 0)

@@ -53,11 +53,23 @@ internal sealed class PendingDraft(EpochConfiguration current)
         return null;
     }
 
+    /// <summary>Records that a change goes to consensus, which cannot give it back. Returns why it may not; null if it may.</summary>
+    public string? Submit(NextEpoch next, TimeSpan now)
+    {
+        // A change that needs no invitation may begin although another one is pending.
+        if (Offer(next, now) is { } why && IsWithdrawn(next.Digest))
+            return why;
+        Remember(next.Digest).IsSubmitted = true;
+        return null;
+    }
+
     /// <summary>Counts a verified withdrawal. Returns what is missing; null if the draft is withdrawn.</summary>
     public string? Withdraw(Withdrawal withdrawal)
     {
         if (IsWithdrawn(withdrawal.Draft))
             return null;
+        if (_drafts.GetValueOrDefault(withdrawal.Draft) is { IsSubmitted: true })
+            return "the change was already submitted with all approvals, and can still begin: undo it with a later epoch";
         if (!_withdrawals.TryGetValue(withdrawal.Replica, out var own))
             _withdrawals[withdrawal.Replica] = own = [];
         if (!own.Contains(withdrawal.Draft))
@@ -100,6 +112,8 @@ internal sealed class PendingDraft(EpochConfiguration current)
 
         /// <summary>Whether it was submitted with all approvals that it needs.</summary>
         public bool IsApproved { get; set; }
+
+        public bool IsSubmitted { get; set; }
 
         public bool IsWithdrawn { get; set; }
     }

@@ -48,6 +48,8 @@ internal static class EpochWarnings
         if (next is { Salvage: not null, Limits.SignedCommands: true } && next.Limits.History == current.Limits.History)
             yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
         var (before, after) = (current.Limits, next.Limits);
+        if (before.History == 0 && after.History > 0)
+            yield return "replicas and clients up to version 0.3.0 can no longer follow the chain, so upgrade the applications too";
         if (next.NextReplica - current.NextReplica - Missing(next.Nodes, current.Nodes).Count is > 0 and var skipped)
             yield return $"{skipped} replica numbers are skipped, and can never be used";
         if (next.StateMachineVersion > current.StateMachineVersion)

@@ -64,6 +64,14 @@ internal sealed class EpochSalvageCommand : HostCommand
             ? [CertificateIn(backup, _current.Read(arguments).Genesis, current.Epoch)]
             : (restored ?? replicas).Select(replica => replica.HighestCertified);
         var from = SalvageChoice.Highest(status, offered) ?? throw new ProblemException("no replica has a certified block of this epoch");
+        var holders = arguments.IsGiven(_backup) ? null : SalvageChoice.OnlyHolders(restored ?? replicas, from.Block, current.Committee);
+        if (restored is not null && holders is not null)
+        {
+            throw new ProblemException(
+                $"the restored replicas have different blocks, and only {string.Join(", ", holders)} can vouch for the highest: "
+                + "name the backup on which the owners agree with --backup");
+        }
+
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
         var isExact = arguments.IsGiven(_backup) || restored is not null;
         var next = NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact));
@@ -71,21 +79,25 @@ internal sealed class EpochSalvageCommand : HostCommand
 
         foreach (var replica in replicas)
             Console.Out.WriteLine(Describe(replica, view));
-        var holders = replicas.Where(replica => replica.HighestCertified?.Block == from.Block).Select(replica => replica.Replica).ToList();
-        if (!arguments.IsGiven(_backup) && holders.Count <= current.Committee.MaxFaulty)
+        if (holders is not null)
         {
             Console.Out.WriteLine(
                 $"warning: the block is reported only by {string.Join(", ", holders)}; if it is withheld, the epoch cannot begin: "
                 + $"then draft again with {string.Join(' ', holders.Select(holder => $"--ignore {holder.Index}"))}");
         }
 
+        PrintDraft(file, next, from, isExact);
+        return ExitCode.Ok;
+    }
+
+    private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact)
+    {
         Console.Out.WriteLine(
             $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number}"
             + $"{(isExact ? "" : " or above")}, digest {next.Digest}");
         Console.Out.WriteLine(
             (isExact ? "All later blocks" : "Later blocks that too few replicas still have")
             + " are lost, even if clients received results for them. Have the epoch approved and submit it.");
-        return ExitCode.Ok;
     }
 
     private static string Describe(NodeStatus replica, View view)

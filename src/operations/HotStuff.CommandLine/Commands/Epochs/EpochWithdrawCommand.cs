@@ -46,14 +46,16 @@ internal sealed class EpochWithdrawCommand : HostCommand
         foreach (var answer in answers.Where(answer => !answer.IsReached))
             Console.Out.WriteLine($"{answer.Replica} cannot be reached");
         var done = answers.Where(answer => answer is { IsReached: true, Problem: null }).ToList();
+        var others = answers.Except(done).Where(answer => answer.IsReached).ToList();
         if (done.Count < current.Committee.Quorum)
         {
-            var others = answers.Except(done).Where(answer => answer.IsReached).ToList();
             throw new ProblemException(others.Count > 0
                 ? EpochSubmission.ReasonOf(others, current.Committee)
                 : $"only {done.Count} of {current.Committee.Size} replicas have dropped the draft: start the others, and try again");
         }
 
+        if (others.Count > 0)
+            Console.Out.WriteLine($"warning: {EpochSubmission.ReasonOf(others, current.Committee)}");
         Console.Out.WriteLine($"the draft {next.Digest} is withdrawn on {string.Join(", ", done.Select(answer => answer.Replica))}");
         return ExitCode.Ok;
     }
