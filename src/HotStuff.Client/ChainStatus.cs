@@ -42,6 +42,9 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     public Height Height => Replicas.OfType<NodeStatus>().Select(replica => replica.Executed).OrderDescending()
         .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
 
+    /// <summary>Where the replicas are that have moved since their epoch was drafted.</summary>
+    internal AddressBook? Addresses { get; init; }
+
     /// <summary>The observers, if <see cref="ClientOptions.AsksObservers"/> is set. Their statuses are only for display.</summary>
     internal IReadOnlyList<Follower> Observers { get; init; } = [];
 

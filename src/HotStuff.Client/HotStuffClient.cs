@@ -146,6 +146,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
             return new ChainStatus(replicas.Configuration, await asked)
             {
                 Epochs = connection.Epochs,
+                Addresses = connection.Links.Addresses,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
                 WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands

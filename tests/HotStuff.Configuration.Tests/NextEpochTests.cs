@@ -53,8 +53,8 @@ public sealed class NextEpochTests
     public void Approvals_are_counted_before_any_other_key_is_looked_at()
     {
         var change = Approve(Replace(3), 0, 1).ToChange(Current.Limits);
-        Assert.Equal(2, NextEpoch.CountApprovals(change, Current));
-        Assert.Equal(0, NextEpoch.CountApprovals(Approve(Replace(3), 4).ToChange(Current.Limits), Current));
+        Assert.Equal(2, NextEpoch.CountApprovals(change, Current)?.Count);
+        Assert.Equal(0, NextEpoch.CountApprovals(Approve(Replace(3), 4).ToChange(Current.Limits), Current)?.Count);
 
         var invented = new SignatureShare(new ReplicaId(0), new Signature(new byte[64]));
         var crowd = new NextEpoch(Replace(3).Configuration, [.. Enumerable.Repeat(invented, 3)]).ToChange(Current.Limits);
@@ -73,7 +73,7 @@ public sealed class NextEpochTests
         Assert.True(values.Count > 40, text);
 
         var counted = values.SelectMany(value => odd.Where(other => other != value.Value).Select(other => text.Remove(value.Index, value.Length).Insert(value.Index, other)))
-            .Select(changed => NextEpoch.CountApprovals(EpochChange.Create(new Epoch(1), System.Text.Encoding.UTF8.GetBytes(changed)), Current))
+            .Select(changed => NextEpoch.CountApprovals(EpochChange.Create(new Epoch(1), System.Text.Encoding.UTF8.GetBytes(changed)), Current)?.Count)
             .ToList();
 
         Assert.DoesNotContain(2, counted);

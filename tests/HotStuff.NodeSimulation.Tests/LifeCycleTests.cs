@@ -1,5 +1,6 @@
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 
 namespace HotStuff.NodeSimulation.Tests;
 
@@ -15,6 +16,51 @@ public sealed class LifeCycleTests
 
         Assert.Equal(2, run.Counts["disasters"]);
     }
+
+    [Fact]
+    public void Commands_find_a_moved_replica_so_that_one_absent_member_cannot_block_them() => (Scenario.Of() with
+    {
+        Script = async world =>
+        {
+            var (process, owners) = (SimulatedProcess.Current, new BackupOperator(world));
+            world.Nodes[2].MoveTo("10.2.2.2");
+            await process.Delay(TimeSpan.FromSeconds(10));
+            var comeBack = world.Nodes[3].ShutDown(losesPower: false);
+
+            await owners.Process.Run(async () =>
+            {
+                Assert.Equal([true, true, true, false], (await owners.AskStatusAsync()).Replicas.Select(replica => replica is not null));
+                var key = BackupKey.Of(world.Nodes[0].Keys[0]);
+                await new BackupWriter(world.OptionsOf(owners.Process), key, new MemoryStream()) { From = world.Nodes[2].Id }
+                    .WriteAsync(CancellationToken.None);
+            });
+            world.Count("backups");
+            comeBack();
+        },
+    }).HoldsWith("backups");
+
+    [Fact]
+    public void A_moved_replica_is_found_soon_after_its_key_rotation_although_another_has_been_down_for_long() => (Scenario.Of() with
+    {
+        RecoveryBound = TimeSpan.FromMinutes(4),
+        Script = async world =>
+        {
+            var (process, moved, owners) = (SimulatedProcess.Current, world.Nodes[2], world.Operator);
+            moved.MoveTo("10.2.2.2");
+            var comeBack = world.Nodes[3].ShutDown(losesPower: false);
+            await process.Delay(TimeSpan.FromSeconds(80));
+            moved.Keys.Add(owners.NewKeys(moved.Id));
+            var draft = NextEpoch.Draft(owners.Current, owners.Current.Validators.SetItem(2, Operator.Describe(moved.Keys[^1])));
+            owners.Enqueue("a rotation", () => owners.ChangeAsync("new keys", draft));
+            await world.WaitAsync(process, () => world.Nodes[0].Node!.Configuration.Epoch.Number == 1 ? null : "the epoch");
+
+            var begun = world.Agenda.Now;
+            await world.Workload.WorkAsync(process, blocks: 4);
+
+            Assert.InRange((world.Agenda.Now - begun).TotalSeconds, 0, 15);
+            comeBack();
+        },
+    }).HoldsWith("epochs");
 
     [Fact]
     public void A_replica_is_seeded_from_a_backup_that_a_liar_has_helped_to_serve() => Scenario.Of("backup", "liars").HoldsWith("restores");

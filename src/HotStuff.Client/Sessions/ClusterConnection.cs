@@ -13,6 +13,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
     // A quorum ensures an honest estimate of the height. Without one the client proceeds, and at worst renews its session.
     private static readonly TimeSpan MaxWaitForQuorum = TimeSpan.FromMilliseconds(50);
 
+    // The old address of a replica that has moved may neither accept nor refuse a connection.
+    private static readonly TimeSpan SilenceOfMove = TimeSpan.FromMilliseconds(200);
+
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
     private readonly EpochTracker _epochTracker;
@@ -218,18 +221,29 @@ internal sealed class ClusterConnection : IAsyncDisposable
                 $"{file}: the file is for chain {guide.ChainId}, but the genesis file is for chain {options.Genesis.ChainId}");
     }
 
-    /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>
+    /// <summary>Waits until every replica was tried at the address that its peers know, including those of later epochs.</summary>
     private async Task WaitForAllAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         using var late = new CancellationTokenSource(timeout, _options.TimeProvider);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
+            var asked = (Epoch: Epoch.Genesis, Up: 0);
             while (true)
             {
                 var kept = Links.Kept;
-                await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried))).WaitAsync(over.Token);
-                if (Hopeless is not null || (_epochTracker.IsUpToDate && kept == Links.Kept))
+                await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried)))
+                    .WaitAsync(SilenceOfMove, _options.TimeProvider, over.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                // Ask every connected replica, because a faulty one may hide a notice.
+                var (latest, up) = (Links.Latest, Links.Latest.All.Count(link => link.IsUp));
+                if (up < latest.All.Length && (latest.Epoch > asked.Epoch || up > asked.Up))
+                {
+                    asked = (latest.Epoch, up);
+                    await Queries.ExchangeAsync(latest, [], timeout / 4, over.Token);
+                }
+
+                if (Hopeless is not null || (kept.All(link => link.Tried.IsCompleted) && _epochTracker.IsUpToDate && kept == Links.Kept))
                     return;
                 await Task.Delay(TickTimer.MinPeriod, _options.TimeProvider, over.Token);
             }

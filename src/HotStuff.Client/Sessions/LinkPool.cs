@@ -72,6 +72,8 @@ internal sealed class LinkPool : IAsyncDisposable
         }
     }
 
+    public AddressBook Addresses => _addresses;
+
     public int Up => _current.All.Count(link => link.IsUp);
 
     /// <summary>A slow gateway is skipped for this multiple of its latency, so f of them stall a client less than half the time.</summary>

@@ -28,7 +28,7 @@ internal sealed class ReplicaLink(
     private readonly Genesis _genesis = options.Genesis;
     private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, keys, options.TimeProvider, options.Runtime);
     private readonly TimeProvider _time = options.TimeProvider;
-    private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Attempts _attempts = new();
     private ByteString _nonce = ByteString.Empty;
     private volatile Connection? _connection;
     private volatile FrameSender? _sender;
@@ -55,8 +55,15 @@ internal sealed class ReplicaLink(
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;
 
-    /// <summary>Sets the address for the next connection attempt.</summary>
-    public void Move(AddressNotice notice) => _validator = _validator with { Address = notice.Address };
+    /// <summary>Sets the address for the next attempt, and ends an attempt that hangs at the old one. Not thread-safe.</summary>
+    public void Move(AddressNotice notice)
+    {
+        if (notice.Address == _validator.Address)
+            return;
+        _validator = _validator with { Address = notice.Address };
+        if (!IsUp)
+            _ = options.Runtime.CancelAsync(Interlocked.Exchange(ref _attempts, new Attempts()).Moved);
+    }
 
     public string IdentityKey => _validator.IdentityKey;
 
@@ -73,8 +80,8 @@ internal sealed class ReplicaLink(
     /// <summary>Why the link is down.</summary>
     public string Problem { get; private set; } = "not tried yet";
 
-    /// <summary>Completes when the first connection attempt succeeds or fails.</summary>
-    public Task Tried => _tried.Task;
+    /// <summary>Completes when the first connection attempt at the current address succeeds or fails.</summary>
+    public Task Tried => _attempts.First.Task;
 
     public long Malformed { get; private set; }
 
@@ -118,11 +125,12 @@ internal sealed class ReplicaLink(
         {
             var start = _time.GetTimestamp();
             var wasTlsRequired = _dialer.IsTlsRequired;
-            Problem = await ConnectAndReadAsync(cancellation);
+            var attempts = _attempts;
+            Problem = await ConnectAndReadAsync(attempts.Moved.Token, cancellation);
             if (_dialer.IsTlsRequired != wasTlsRequired)
                 continue;
             handler.LinkDown(this);
-            _tried.TrySetResult();
+            attempts.First.TrySetResult();
             if (_time.GetElapsedTime(start) > Stable)
                 pause = FirstPause;
 
@@ -132,11 +140,11 @@ internal sealed class ReplicaLink(
         }
     }
 
-    private async Task<string> ConnectAndReadAsync(CancellationToken cancellation)
+    private async Task<string> ConnectAndReadAsync(CancellationToken moved, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var handshake = new CancellationTokenSource(HandshakeTimeout, _time);
-        using var handshaking = CancellationTokenSource.CreateLinkedTokenSource(cancellation, handshake.Token);
+        using var handshaking = CancellationTokenSource.CreateLinkedTokenSource(cancellation, handshake.Token, moved);
         var sender = new FrameSender(MaxQueuedBytes) { AcceptsOneOversized = true };
         var sending = Task.CompletedTask;
         Refusal = null;
@@ -267,7 +275,7 @@ internal sealed class ReplicaLink(
     private bool AcceptEpochClaim(Welcome welcome)
     {
         NoteEpochClaim(welcome.Epoch);
-        _tried.TrySetResult();
+        _attempts.First.TrySetResult();
         return ClaimedEpoch > Epoch.Genesis;
     }
 
@@ -342,8 +350,16 @@ internal sealed class ReplicaLink(
         Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
         handler.LinkUp(this);
-        _tried.TrySetResult();
+        _attempts.First.TrySetResult();
         return true;
+    }
+
+    /// <summary>The attempts to connect to one address.</summary>
+    private sealed class Attempts
+    {
+        public TaskCompletionSource First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public CancellationTokenSource Moved { get; } = new();
     }
 
     private sealed record Asked(Epoch Since, FrameSender Sender);

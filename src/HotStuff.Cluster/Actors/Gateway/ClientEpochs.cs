@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
@@ -8,11 +9,9 @@ namespace HotStuff.Cluster.Clients;
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
 internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, string?> propose)
 {
-    // Checking a proposal's keys is slow, so checks run one at a time. Proposals with up to f approvals, and those without a quorum, have
-    // their own locks, so they cannot delay one with more.
-    private readonly Lock _checkingFew = new();
-    private readonly Lock _checkingSome = new();
-    private readonly Lock _checkingApproved = new();
+    // Checking a proposal's keys is slow, so each slot checks one at a time. Drafts that faulty validators can sign alone share a slot.
+    // Each other draft has two, with and without a quorum, so that replaying one draft cannot crowd out another.
+    private readonly ConcurrentDictionary<(Digest Draft, bool HasQuorum), bool> _checking = new();
 
     public EpochConfiguration Current => current();
 
@@ -48,14 +47,12 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
         var expected = Current.Epoch.Next;
         if (EpochChange.NextOf(change) != expected)
             return $"it is for epoch {change.FirstSequence}, and epoch {expected.Number} comes next";
-        if (NextEpoch.CountApprovals(change, Current) is not { } approvals)
+        if (NextEpoch.CountApprovals(change, Current) is not var (draft, approvals))
             return "it breaks a rule for epochs";
         if (approvals == 0)
             return $"no validator of epoch {Current.Epoch.Number} has approved it";
-        var checking = approvals < Current.Committee.OneHonest ? _checkingFew
-            : approvals < Current.Committee.Quorum ? _checkingSome
-            : _checkingApproved;
-        if (!checking.TryEnter())
+        var slot = approvals < Current.Committee.OneHonest ? default : (draft, approvals >= Current.Committee.Quorum);
+        if (!_checking.TryAdd(slot, true))
             return "another proposal is being checked: send it again";
         try
         {
@@ -63,7 +60,7 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
         }
         finally
         {
-            checking.Exit();
+            _checking.TryRemove(slot, out _);
         }
     }
 }

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
@@ -17,15 +18,24 @@ internal sealed class AddressAnnouncer(
     /// <summary>Receives the epochs that an exchange has verified starting from the genesis file.</summary>
     public Action<EpochChain>? EpochCertified { get; init; }
 
+    /// <summary>A new epoch ends the backoff, because peers drop the notice of a key that it has replaced.</summary>
+    public Func<Epoch> CurrentEpoch { get; init; } = () => Epoch.Genesis;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var pause = FirstPause;
+        var (pause, epoch, time) = (FirstPause, CurrentEpoch(), options().TimeProvider);
         while (true)
         {
-            await Task.Delay(pause, options().TimeProvider, cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            if (cancellation.IsCancellationRequested)
-                return;
+            for (var waited = TimeSpan.Zero; waited < pause; waited += FirstPause)
+            {
+                await Task.Delay(FirstPause, time, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                if (cancellation.IsCancellationRequested)
+                    return;
+                if (CurrentEpoch() != epoch)
+                    (pause, epoch) = (FirstPause, CurrentEpoch());
+            }
+
             if (await isConnected())
             {
                 pause = FirstPause;

@@ -56,6 +56,7 @@ internal sealed class PeerDiscovery
         var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, () => _epochs.Notice(_address), _epochs.Addresses)
         {
             EpochCertified = OnEpochCertified,
+            CurrentEpoch = () => _epochs.Current.Epoch,
         };
         return announcer.RunAsync(cancellation);
 

@@ -179,7 +179,7 @@ public sealed class NextEpoch
     /// Counts the approvals by current validators; null if the change is malformed. The sender is untrusted, so this method bounds its
     /// work: it validates no new keys, and verifies at most two approvals per replica.
     /// </summary>
-    internal static int? CountApprovals(CommandSegment change, EpochConfiguration current)
+    internal static (Digest Draft, int Count)? CountApprovals(CommandSegment change, EpochConfiguration current)
     {
         try
         {
@@ -187,8 +187,8 @@ public sealed class NextEpoch
             var (terms, approvals) = (EpochFile.DecodeTerms(fields), EpochFile.DecodeApprovals(fields));
             if (approvals.GroupBy(approval => approval.Signer).Any(ofOne => ofOne.Count() > 2))
                 return null;
-            var statement = SignedBytes.Approval(terms.ChainId, terms.Epoch, Digest.Of(EpochFile.Canonical(terms)));
-            return ApprovedBy(current, approvals, statement).Count;
+            var draft = Digest.Of(EpochFile.Canonical(terms));
+            return (draft, ApprovedBy(current, approvals, SignedBytes.Approval(terms.ChainId, terms.Epoch, draft)).Count);
         }
         catch (ConfigurationProblemException)
         {

@@ -178,7 +178,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         var replicas = From is { } only
             ? [epoch.FindNode(only) ?? throw new BackupSourceException($"epoch {epoch.Epoch.Number} has no {only}", isFinal: true)]
             : epoch.Validators.Where((_, position) => status.Replicas[position] is not null);
-        return [.. replicas.Select(replica => new BackupConnection(options, epoch, replica, key))];
+        return [.. replicas.Select(replica => new BackupConnection(options, epoch, status.Addresses?.Present(replica) ?? replica, key))];
     }
 
     /// <summary>Any quorum includes an honest replica whose highest certified block extends every acknowledged block.</summary>
