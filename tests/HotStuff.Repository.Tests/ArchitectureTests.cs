@@ -147,6 +147,7 @@ public class ArchitectureTests
         [
             "HotStuff.Network", "HotStuff.Network.Tests", "HotStuff.Cluster", "HotStuff.Cluster.Tests",
             "HotStuff.Persistence", "HotStuff.Persistence.Tests", "HotStuff.Benchmarks", "Sharding",
+            "HotStuff.Samples.Tests", "Auctions.Tests",
         ]));
     }
 

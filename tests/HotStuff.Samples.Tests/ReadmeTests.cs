@@ -13,7 +13,7 @@ public sealed partial class ReadmeTests
     [Fact]
     public void The_state_machine_of_the_readme_is_that_of_the_counter()
     {
-        var stateMachine = Assert.Single(Blocks, block => block.Contains("class ", StringComparison.Ordinal));
+        var stateMachine = Assert.Single(Blocks, block => block.Contains(": TypedStateMachine", StringComparison.Ordinal));
 
         Assert.Contains($"\n{stateMachine}", Program, StringComparison.Ordinal);
     }
@@ -25,6 +25,16 @@ public sealed partial class ReadmeTests
 
         Assert.Equal(host, Program.Split('\n').Where(host.Contains));
     }
+
+    [Fact]
+    public void The_scenario_of_the_readme_is_the_one_that_these_tests_run() =>
+        Assert.Contains(Checkout.Read("tests/HotStuff.Samples.Tests/ViewChangeScenario.cs"), Blocks);
+
+    [Fact]
+    public void The_scenario_of_the_manual_is_that_of_the_service_template() => Assert.EndsWith(
+        Assert.Single(Code().Matches(Checkout.Read("docs/start/testkit.md"))).Groups["code"].Value,
+        Checkout.Read("tests/HotStuff.Samples.Tests/Auctions/ViewChangeTests.cs"),
+        StringComparison.Ordinal);
 
     [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Code();

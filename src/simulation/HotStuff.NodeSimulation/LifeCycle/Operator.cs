@@ -28,7 +28,8 @@ internal sealed class Operator
         _authority = plan.HasAuthorities ? NewClientKey(process) : null;
         var limits = plan.Limits with { Authorities = _authority is null ? null : new ClientAuthorities([$"{_authority}"]) };
         (Genesis, _founders) = KeyGenerator.Generate(
-            "simulated", plan.Replicas, limits.SignedCommands, AddressOf, limits, plan.Protocol, secret: process.RandomBytes);
+            "simulated", plan.Replicas, limits.SignedCommands, AddressOf, limits, plan.Protocol, plan.Leaders, plan.Signatures,
+            process.RandomBytes);
         Distributed = Genesis;
         _epochs = [EpochConfiguration.Of(Genesis)];
     }

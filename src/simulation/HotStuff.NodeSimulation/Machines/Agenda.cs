@@ -4,7 +4,7 @@ namespace HotStuff.NodeSimulation;
 internal sealed class Agenda
 {
     private readonly PriorityQueue<(SimulatedProcess? Owner, Action Action), (long Time, long Order)> _events = new();
-    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private int _thread = Environment.CurrentManagedThreadId;
     private long _order;
     private volatile string? _stray;
 
@@ -29,6 +29,9 @@ internal sealed class Agenda
         else
             _stray ??= Environment.StackTrace;
     }
+
+    /// <summary>Continues the run on the calling thread, as an async test does after an await.</summary>
+    public void MoveToCurrentThread() => _thread = Environment.CurrentManagedThreadId;
 
     public void Mix(ulong value) => Fingerprint = Dice.Mix(Fingerprint + value + 1);
 

@@ -41,9 +41,12 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     /// <summary>Receives each statement that the replica signs.</summary>
     public Action<byte[]>? Signing { get; set; }
 
+    /// <summary>Creates a filter that sees each step of an honest replica's protocol.</summary>
+    public Func<Replica, EffectFilter>? Observe { get; set; }
+
     public bool HasLeft { get; private set; }
 
-    public NodeSettings Settings { get; private set; } = world.Plan.SettingsOf(firstKeys.Replica);
+    public NodeSettings Settings { get; set; } = world.Plan.SettingsOf(firstKeys.Replica);
 
     public ReplicaAddress Address => Operator.AddressOf(Id.Index) with { Host = $"{machine.Address}" };
 
@@ -155,7 +158,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         try
         {
             var signer = new KeyRing(Keys, Keys[0], () => Signing) { SignsShare = RequireNoObserver };
-            Func<Replica, EffectFilter>? misbehave = Behaviour is null ? null : Misbehave;
+            Func<Replica, EffectFilter>? misbehave = Behaviour is null ? Observe : Misbehave;
             var genesis = world.Operator.Distributed;
             var node = await ReplicaNode.StartCheckedAsync(
                 environment, _ => { }, Settings, genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);

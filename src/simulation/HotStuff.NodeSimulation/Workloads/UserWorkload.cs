@@ -22,12 +22,13 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     // The user's invariant may count the commands that were acknowledged.
     public override bool CanResume => false;
 
-    public override IStateMachine CreateMachine(int version)
+    public override IStateMachine CreateMachine(int version) => FailOnException(World, service.NewMachine());
+
+    /// <summary>A client would only learn that its request has failed, and nobody would learn it of a timer.</summary>
+    public static IStateMachine FailOnException(NodeWorld world, IStateMachine machine)
     {
-        var machine = service.NewMachine();
-        // A client would only learn that its request has failed, and nobody would learn it of a timer.
-        machine.Failed = (name, exception) =>
-            World.Fail(Checks.Invariant, $"{name} has thrown {exception.GetType().Name}: {exception.Message}", exception);
+        (machine as TypedStateMachine)?.Failed = (name, exception) =>
+            world.Fail(Checks.Invariant, $"{name} has thrown {exception.GetType().Name}: {exception.Message}", exception);
         return machine;
     }
 

@@ -11,9 +11,14 @@ internal sealed record NodePlan
 {
     public const int MinSnapshotBlocks = 16;
 
-    private static readonly NodeSettings Defaults = NodeSettings.From(NodeConfiguration.Reference);
+    public static readonly NodeSettings Defaults = NodeSettings.From(NodeConfiguration.Reference);
 
     public required string Protocol { get; init; }
+
+    /// <inheritdoc cref="ChainOptions.Leaders"/>
+    public string? Leaders { get; init; }
+
+    public string Signatures { get; init; } = ChainOptions.Default.Signatures;
 
     public required int Replicas { get; init; }
 

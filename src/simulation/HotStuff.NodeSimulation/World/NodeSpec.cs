@@ -18,6 +18,9 @@ internal sealed record NodeSpec
     /// <summary>A user's service; null lets the seed choose the built-in ledger, the key-value store or the event store.</summary>
     public UserService? Service { get; init; }
 
+    /// <summary>For a cluster that a test drives step by step: replaces the seed's choice of a workload.</summary>
+    public Func<NodeWorld, Workload>? NewWorkload { get; init; }
+
     /// <summary>For a scenario: fixes the parts of the plan that its situation needs.</summary>
     public Func<NodePlan, NodePlan> Adjust { get; init; } = plan => plan;
 

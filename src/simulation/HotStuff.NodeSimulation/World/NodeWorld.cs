@@ -27,7 +27,7 @@ internal sealed class NodeWorld
     private string _waitingFor = "the faults to end";
     private int _machines;
 
-    private NodeWorld(long seed, NodeSpec spec, bool isTraced)
+    public NodeWorld(long seed, NodeSpec spec, bool isTraced)
     {
         _dice = new Dice((ulong)seed);
         _spec = spec;
@@ -38,7 +38,8 @@ internal sealed class NodeWorld
         Network = new SimulatedNetwork(Agenda, Plan, _dice.Fork());
         Operator = new Operator(this, NewProcess("operator"));
         Chain = new CommittedChain(this);
-        Workload = spec.Service is { } service ? new UserWorkload(this, service)
+        Workload = spec.NewWorkload is { } create ? create(this)
+            : spec.Service is { } service ? new UserWorkload(this, service)
             : Plan.IsTyped ? new LedgerWorkload(this)
             : Plan.IsEventStore ? new EventWorkload(this)
             : new KeyValueWorkload(this);
@@ -68,6 +69,10 @@ internal sealed class NodeWorld
     public IReadOnlyList<SimulatedNode> Nodes => _nodes;
 
     public bool IsTraced { get; }
+
+    public IReadOnlyList<string> Trace => _trace;
+
+    public NodeViolation? Violation => _violation;
 
     public bool IsHealed => Agenda.Now >= Plan.Healed;
 
@@ -179,15 +184,19 @@ internal sealed class NodeWorld
         var judge = NewProcess("judge");
         var judged = Watch(judge, () => JudgeAsync(judge));
         while (_violation is null && !judged.IsCompleted)
-            Step();
+        {
+            if (!RunNext(until: _deadline) || Agenda.Events > MaxEvents)
+                Fail(Checks.Recovers, $"{(Agenda.Now - Plan.Healed).TotalSeconds:0} s after the faults, still waiting for {_waitingFor}");
+        }
     }
 
-    private void Step()
+    /// <inheritdoc cref="Agenda.RunNext"/>
+    public bool RunNext(TimeSpan until)
     {
+        var hasRun = true;
         try
         {
-            if (!Agenda.RunNext(until: _deadline) || Agenda.Events > MaxEvents)
-                Fail(Checks.Recovers, $"{(Agenda.Now - Plan.Healed).TotalSeconds:0} s after the faults, still waiting for {_waitingFor}");
+            hasRun = Agenda.RunNext(until);
         }
         catch (Exception exception)
         {
@@ -196,6 +205,7 @@ internal sealed class NodeWorld
 
         if (Agenda.Stray is { } stack)
             Fail(Checks.Replayable, $"work has left the simulation's thread, by Task.Run, a real timer or ConfigureAwait(false):\n{stack}");
+        return hasRun;
     }
 
     private async Task JudgeAsync(SimulatedProcess judge)

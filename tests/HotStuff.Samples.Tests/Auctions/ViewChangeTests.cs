@@ -1,0 +1,24 @@
+using HotStuff.TestKit;
+
+namespace Auctions.Tests;
+
+public sealed class ViewChangeTests : Akka.TestKit.Xunit2.TestKit
+{
+    [Fact]
+    public void A_bid_wins_although_the_leader_is_cut_off()
+    {
+        using var cluster = ActorCluster.Start(() => new AuctionHouse());
+        var lot = cluster.Send(new OpenLot("vase", LeastCents: 100, Seconds: 10)).WaitForResponse();
+        var leader = cluster.Leader;
+        cluster.Subscribe<ComplaintReceived>(TestActor);
+
+        cluster.Partition(leader);
+        cluster.Send(new PlaceBid(lot.Id, "ann", 200)).WaitForResponse();
+        ExpectMsg<ComplaintReceived>(complaint => complaint.From != leader);
+
+        cluster.Heal();
+        cluster.Advance(TimeSpan.FromSeconds(15));
+        cluster.AdvanceUntilSameState();
+        Assert.Equal(lot with { Cents = 200, Bidder = "ann", IsClosed = true }, cluster.Read(new GetLot(lot.Id)).WaitForResponse());
+    }
+}
