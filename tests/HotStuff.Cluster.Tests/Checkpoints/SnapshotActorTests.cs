@@ -69,7 +69,7 @@ public sealed class SnapshotActorTests : ActorTests
     public void A_replica_that_missed_a_restore_signs_no_checkpoint_of_the_salvage()
     {
         var lost = _blocks[9];
-        var salvage = Block.Create(Validators.Genesis.ChainId, lost.Epoch, Salvage.FirstView, lost.Height, lost.Proposer, lost.Justify, []);
+        var salvage = Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
 
         _actor.Tell(new SnapshotActor.Taken(salvage, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
 
@@ -158,7 +158,7 @@ public sealed class SnapshotActorTests : ActorTests
     public void A_certificate_of_an_abandoned_history_or_of_retired_keys_does_not_stop_the_node(bool hasEnded)
     {
         var (genesis, lost, epochs) = (Validators.Genesis, _blocks[9], EpochChain.Of(Validators.Genesis));
-        var own = hasEnded ? lost : Block.Create(genesis.ChainId, lost.Epoch, Salvage.FirstView, lost.Height, lost.Proposer, lost.Justify, []);
+        var own = hasEnded ? lost : Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
         var history = (hasEnded ? epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers) : epochs).History;
         using var store = new MemoryStore(genesis.ChainId);
         store.Commit([.. _blocks.Take(9), own]);

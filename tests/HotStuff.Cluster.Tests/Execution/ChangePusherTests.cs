@@ -118,7 +118,7 @@ public sealed class ChangePusherTests : ActorTests
 
     private void Start(IStateMachine machine, ClientAuthorities? authorities = null)
     {
-        var limits = new ProtocolLimits { SignedCommands = true, Authorities = authorities };
+        var limits = Crypto.ChainOptions.Default.Limits with { Authorities = authorities };
         _state = new ReplicatedState(machine, limits, default, (_, _, _) => true);
         _queries = new QueryScheduler(_state, Sys.Log, counters: null, new ResultBacklog(), () => { }) { Time = _time };
         _pusher = new ChangePusher(_state, _queries, new ResultBacklog(), TestActor, TestActor);
@@ -127,9 +127,9 @@ public sealed class ChangePusherTests : ActorTests
     private void Execute(byte[] command, ulong client = 1)
     {
         var height = _state.Height.Next;
-        _state.Execute(Block.Create(
-            default, Epoch.Genesis, new View(height.Number), height, _time.GetUtcNow(), new ReplicaId(0), Block.GenesisCertificate(default),
-            [TestValidators.Segment(client, _state.HighestExecuted(IdOf(client)) + 1, [command])], []));
+        _state.Execute(TestValidators.Four.CreateBlock(
+            height.Number, height.Number, Block.GenesisCertificate(default),
+            [TestValidators.Segment(client, _state.HighestExecuted(IdOf(client)) + 1, [command])], _time.GetUtcNow()));
         _pusher.OnExecuted();
     }
 

@@ -124,7 +124,7 @@ public sealed class ChecksumComparisonTests
         BlockChecksum[] checksums = [.. Enumerable.Range(0, count).Select(i => new BlockChecksum((uint)i, ~(uint)i))];
         var frame = WireEncoder.Encode(new ChecksumFrame(5, new ReplicaId(2), new ChecksumExchange(3, wanted, 4, checksums)));
 
-        var read = new WireDecoder(Committee, Samples.Limits).Decode(frame.Received(), out _) as ChecksumFrame;
+        var read = new WireDecoder(Committee, TestValidators.Limits).Decode(frame.Received(), out _) as ChecksumFrame;
 
         Assert.Equal(isValid, read is not null);
         if (read is null)

@@ -13,7 +13,7 @@ public sealed class ExecutorActorTests : ActorTests
 {
     private readonly MemoryStore _store = new(TestValidators.Four.Genesis.ChainId);
     private readonly TestProbe _snapshots;
-    private ProtocolLimits _limits = Samples.Limits;
+    private ProtocolLimits _limits = TestValidators.Limits;
     private bool _hasPeers;
     private bool _storeKeepsBlocks;
     private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
@@ -23,7 +23,7 @@ public sealed class ExecutorActorTests : ActorTests
     [Fact]
     public void A_snapshot_is_written_while_blocks_are_executed_and_is_abandoned_for_one_of_higher_rank()
     {
-        _limits = Samples.Limits with { SnapshotBlocks = 16 };
+        _limits = TestValidators.Limits with { SnapshotBlocks = 16 };
         var blocks = TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment(7, height)]);
         var actor = Start();
         var (ended, leftOut) = (0, 0);
@@ -196,7 +196,7 @@ public sealed class ExecutorActorTests : ActorTests
     public void A_flood_of_lookups_does_not_delay_the_lookup_of_another_client()
     {
         var scheduler = new QueryScheduler(
-            new ReplicatedState(new KeyValueStore(), Samples.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
+            new ReplicatedState(new KeyValueStore(), TestValidators.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
         for (var i = 0; i < 100; i++)
             scheduler.LookUp(Counting.Segment(7, 1), TestActor, ifNotExecuted: () => "flood");
         scheduler.LookUp(Counting.Segment(8, 1), TestActor, ifNotExecuted: () => "other");
@@ -213,9 +213,9 @@ public sealed class ExecutorActorTests : ActorTests
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
         ExpectMsg<ExecutorActor.Executed>();
-        actor.Tell(new ExecutorActor.HighestOf(new ClientId(7)), TestActor);
+        actor.Tell(new ExecutorActor.HighestOf(TestValidators.IdOf(7)), TestActor);
         Assert.Equal(2, ExpectMsg<ExecutorActor.Highest>().Sequence);
-        actor.Tell(new ExecutorActor.HighestOf(new ClientId(8)), TestActor);
+        actor.Tell(new ExecutorActor.HighestOf(TestValidators.IdOf(8)), TestActor);
         Assert.Equal(0, ExpectMsg<ExecutorActor.Highest>().Sequence);
     }
 
@@ -246,7 +246,7 @@ public sealed class ExecutorActorTests : ActorTests
         Assert.Equal((new Height(3), 3L, 0L, null), (status.Executed, status.CommandsExecuted, status.DuplicatesSuppressed, status.Digest));
 
         actor.Tell(new StatusInquiry(this, 1, WithDigest: true), TestActor);
-        var state = new ReplicatedState(new KeyValueStore(), Samples.Limits);
+        var state = new ReplicatedState(new KeyValueStore(), TestValidators.Limits);
         foreach (var block in _blocks.Take(3))
             state.Execute(block);
         Assert.Equal(state.Digest(), ExpectMsg<StatusInquiry>().Digest);
@@ -254,12 +254,12 @@ public sealed class ExecutorActorTests : ActorTests
 
     private (SnapshotManifest Manifest, byte[] Contents) SnapshotAt(int height)
     {
-        var state = new ReplicatedState(new KeyValueStore(), Samples.Limits);
+        var state = new ReplicatedState(new KeyValueStore(), TestValidators.Limits);
         foreach (var block in _blocks.Take(height))
             state.Execute(block);
         var buffer = new SegmentedBuffer();
         state.Snapshot(buffer);
-        return (SnapshotManifest.Of(_blocks[height - 1], buffer.Written, Samples.Limits.SnapshotChunkBytes), buffer.Written.ToArray());
+        return (SnapshotManifest.Of(_blocks[height - 1], buffer.Written, TestValidators.Limits.SnapshotChunkBytes), buffer.Written.ToArray());
     }
 
     private IActorRef Start() => ActorOfAsTestActorRef<ExecutorActor>(Props());

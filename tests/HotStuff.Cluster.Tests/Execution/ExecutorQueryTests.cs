@@ -72,7 +72,7 @@ public sealed class ExecutorQueryTests : ActorTests
     [Fact]
     public void An_answer_may_wait_only_for_a_ready_query_of_the_same_connection()
     {
-        var state = new ReplicatedState(new Fragile(), Samples.Limits);
+        var state = new ReplicatedState(new Fragile(), TestValidators.Limits);
         var queries = new QueryScheduler(state, Sys.Log, _counters, new ResultBacklog(), () => { }) { Time = _time };
         foreach (var ask in new[] { QueryAt(0), QueryAt(0), QueryAt(1), QueryAt(0) with { Asker = "other" } })
             queries.Ask(ask, TestActor);
@@ -107,7 +107,7 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Blocks_do_not_wait_for_more_than_one_query_and_one_clients_queries_not_for_all_of_anothers()
     {
         var runs = 0;
-        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new ResultBacklog(), () =>
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), TestValidators.Limits), Sys.Log, _counters, new ResultBacklog(), () =>
             runs++);
         for (var id = 1; id <= 100; id++)
             queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
@@ -129,7 +129,7 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         const long Many = 16 * 1024 * 1024;
         var (runs, backlog) = (0, new ResultBacklog());
-        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, backlog, () => runs++);
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), TestValidators.Limits), Sys.Log, _counters, backlog, () => runs++);
         backlog.Add(ActorRefs.Nobody, Many);
         queries.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
         Assert.Equal(0, runs);
@@ -143,7 +143,7 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Execution_pauses_until_the_gateway_has_acknowledged_long_results()
     {
         var received = new List<object>();
-        var setup = Setup(new ReplicatedState(new Fragile(), Samples.Limits)) with { Gateway = Recorder(received.Add) };
+        var setup = Setup(new ReplicatedState(new Fragile(), TestValidators.Limits)) with { Gateway = Recorder(received.Add) };
         var actor = ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(setup));
         var blocks = BlocksWithLongResults();
 
@@ -160,21 +160,21 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         var chain = TestValidators.Four.Genesis.ChainId;
         var setup = new ExecutorActor.Setup(
-            new ReplicatedState(new Fragile(), Samples.Limits), chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody);
+            new ReplicatedState(new Fragile(), TestValidators.Limits), chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody);
         var blocks = BlocksWithLongResults();
         ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(setup)).Tell(new Effect.Commit([.. blocks]));
 
         var clients = new List<ClientId>();
         while (clients.Count < blocks.Count)
             clients.AddRange(ExpectMsg<ExecutorActor.Executed>().Results.Select(results => results.Client));
-        Assert.Equal(Enumerable.Range(1, 6).Select(client => new ClientId((UInt128)client)), clients);
+        Assert.Equal(Enumerable.Range(1, 6).Select(client => TestValidators.IdOf((ulong)client)), clients);
     }
 
     [Fact]
     public void Digests_take_a_quarter_of_the_time_at_most_however_many_ask()
     {
         var time = new ManualTime();
-        var state = new ReplicatedState(new Fragile { OnDigest = () => time.Advance(Ms(100)) }, Samples.Limits);
+        var state = new ReplicatedState(new Fragile { OnDigest = () => time.Advance(Ms(100)) }, TestValidators.Limits);
         var actor = ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(state) with { Time = time }));
         actor.Tell(new StatusInquiry(this, 0, WithDigest: true), TestActor);
         var before = ExpectMsg<StatusInquiry>().Digest;
@@ -204,7 +204,7 @@ public sealed class ExecutorQueryTests : ActorTests
     }
 
     private IActorRef Start(Fragile? machine = null) =>
-        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(new ReplicatedState(machine ?? new Fragile(), Samples.Limits))));
+        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(new ReplicatedState(machine ?? new Fragile(), TestValidators.Limits))));
 
     private ExecutorSetup Setup(ReplicatedState state)
     {

@@ -36,7 +36,7 @@ public sealed class ExecutionSchedulerTests
         for (var id = 1; id <= 5; id++)
             Submit(Client(cost: 200), id, segments: 10);
         Submit(Client(cost: 0.1), id: 6, segments: 1);
-        Assert.Equal(new ClientId(6), _ordered[^1].Client);
+        Assert.Equal(TestValidators.IdOf(6), _ordered[^1].Client);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ExecutionSchedulerTests
             _scheduler.SubmitWaiting();
         }
 
-        Assert.InRange(_ordered.Count(segment => segment.Client == new ClientId(2)), 14, 17);
+        Assert.InRange(_ordered.Count(segment => segment.Client == TestValidators.IdOf(2)), 14, 17);
     }
 
     [Fact]

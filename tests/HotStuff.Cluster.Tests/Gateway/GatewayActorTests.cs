@@ -17,25 +17,37 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
 
     private readonly TestProbe _executor;
     private readonly TestProbe _consensus;
-    private readonly IActorRef _gateway;
     private readonly ManualTime _time = new();
+    private readonly ExecutedHeight _height = new();
     private readonly List<RawClient> _clients = [];
     private ClientListener _listener = null!;
+    private IActorRef _gateway;
+    private bool _isSigned = true;
 
     public GatewayActorTests()
     {
         (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
         _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(
-            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe).Convert() with
+            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 600, Describe).Convert() with
         {
             Time = _time,
+            Height = _height,
+            Limits = Genesis.Limits,
+            Format = Genesis.Limits.Format,
         }));
         _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
         _gateway.Tell(new ConsensusReady(_consensus));
     }
 
-    public async Task InitializeAsync() => _listener = await ClientListener.StartAsync(
-        new ClientListenerOptions { Committee = Genesis.Committee, Replica = new ReplicaId(0), Limits = Genesis.Limits }, new GatewayActor.Handler(_gateway));
+    private ClientListenerOptions Options => new()
+    {
+        Committee = Genesis.Committee,
+        Replica = new ReplicaId(0),
+        Limits = Genesis.Limits,
+        Signatures = new ClientSignatures(TestValidators.Four.Signers[0], new MessageVerifier(Genesis), new ClientKeys(), () => _height.Value),
+    };
+
+    public async Task InitializeAsync() => _listener = await ClientListener.StartAsync(Options, new GatewayActor.Handler(_gateway));
 
     public async Task DisposeAsync()
     {
@@ -101,7 +113,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         Assert.Equal(4ul, (await greedy.ReceiveAsync(FrameType.Rejected, Rejected.Parser)).FirstSequence);
 
         await modest.SendAsync(Segment(2, 1));
-        Assert.Equal(new ClientId(2), Ordered().Client);
+        Assert.Equal(TestValidators.IdOf(2), Ordered().Client);
         await modest.SendAsync(Segment(2, 2));
         Assert.Equal(2ul, (await modest.ReceiveAsync(FrameType.Rejected, Rejected.Parser)).FirstSequence);
     }
@@ -139,7 +151,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
 
         Execute(Segment(1, 1, count: 3));
         await client.SendAsync(Segment(2, 1, count: 3));
-        Assert.Equal(new ClientId(2), Ordered().Client);
+        Assert.Equal(TestValidators.IdOf(2), Ordered().Client);
     }
 
     [Fact]
@@ -161,33 +173,20 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     [Fact]
     public async Task A_pending_batch_that_expires_is_rejected_and_frees_its_room()
     {
-        var (genesis, keys) = KeyGenerator.Generate("signed", 4);
-        using var replica = keys[0].CreateSigner();
-        using var session = ClientSigner.Create(genesis.ChainId, Height.Genesis);
-        var height = new ExecutedHeight();
-        var gateway = Sys.ActorOf(GatewayActor.Props(
-            new GatewayActor.Setup(genesis.ChainId, replica, MaxPendingCommands: 1, MaxPendingBytes: 400, Describe).Convert() with { Time = _time, Height = height }));
-        gateway.Tell(new GatewayActor.ExecutorReady(_executor));
-        gateway.Tell(new ConsensusReady(_consensus));
-        var signatures = new ClientSignatures(replica, new MessageVerifier(genesis), new ClientKeys(), () => height.Value);
-        await using var listener = await ClientListener.StartAsync(
-            new ClientListenerOptions { Committee = genesis.Committee, Replica = replica.Replica, Limits = genesis.Limits, Signatures = signatures },
-            new GatewayActor.Handler(gateway));
-        using var client = await RawClient.OpenAsync(listener, replica.Replica, genesis.ChainId, session);
-        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+        var client = await ConnectAsync(1);
         await SubmitAsync(sequence: 1, validUntil: 20_000);
 
-        height.Value = new Height(20_001);
+        _height.Value = new Height(20_001);
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        var rejected = Rejected.Parser.ParseFrom((await client.ReceiveAsync(FrameType.Signed, Signed.Parser)).Message);
+        var rejected = await ReceiveSignedAsync(client, FrameType.Rejected, Rejected.Parser);
         Assert.Equal(Rejected.Types.Reason.Expired, rejected.Reason);
-        await SubmitAsync(sequence: 2, validUntil: 50_000);
+        await SubmitAsync(sequence: 4, validUntil: 50_000);
 
         async Task SubmitAsync(long sequence, long validUntil)
         {
-            await client.SendAsync(CommandSegment.Create(genesis.ChainId, session, sequence, new Height(validUntil), [new byte[1]]));
-            AnswerNotExecuted();
+            ReadOnlyMemory<byte> command = new byte[1];
+            await client.SendAsync(CommandSegment.Create(Genesis.ChainId, client.Signer!, sequence, new Height(validUntil), [command, command, command]));
             Assert.Equal(sequence, Ordered().FirstSequence);
         }
     }
@@ -230,8 +229,6 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         await first.SendAsync(Segment(1, 1, count: 3));
         Ordered();
         var second = await ConnectAsync(1, isNew: false);
-        await second.SendAsync(FrameType.QueryRequest, new QueryRequest());
-        _executor.ExpectMsg<ExecutorActor.Ask>();
         first.Dispose();
         AwaitAssert(() => Assert.Equal(1, _listener.Connections));
         Execute(Segment(1, 1, count: 3));
@@ -241,25 +238,37 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_second_connection_with_the_same_identifier_takes_nothing_away()
+    public async Task Beyond_the_per_client_limit_the_newest_connections_get_the_results()
     {
+        for (var i = 0; i < 9; i++)
+            await ConnectAsync(1, isNew: i == 0);
+        Execute(Segment(1, 1));
+        Assert.Equal([1], await RepliesAsync(_clients[^1]));
+        Assert.Equal([1], await RepliesAsync(_clients[1]));
+    }
+
+    [Fact]
+    public async Task Without_signatures_a_second_connection_with_the_same_identifier_takes_nothing_away()
+    {
+        await UseUnsignedChainAsync();
         var owner = await ConnectAsync(1);
         for (var i = 0; i < 10; i++)
             await ConnectAsync(1, isNew: false);
-        await owner.SendAsync(Segment(1, 1));
+        await owner.SendAsync(owner.Segment(1, [1]));
         Ordered();
-        Execute(Segment(1, 1), Segment(1, 5));
+        Execute(owner.Segment(1, [1]), owner.Segment(5, [1]));
         Assert.Equal([1, 5], await RepliesAsync(owner));
     }
 
     [Fact]
-    public async Task A_connection_beyond_the_per_client_limit_gets_the_results_of_its_own_commands()
+    public async Task Without_signatures_a_connection_beyond_the_per_client_limit_gets_the_results_of_its_own_commands()
     {
+        await UseUnsignedChainAsync();
         for (var i = 0; i < 9; i++)
             await ConnectAsync(1, isNew: i == 0);
-        await _clients[^1].SendAsync(Segment(1, 1));
+        await _clients[^1].SendAsync(_clients[0].Segment(1, [1]));
         Ordered();
-        Execute(Segment(1, 1));
+        Execute(_clients[0].Segment(1, [1]));
         Assert.Equal([1], await RepliesAsync(_clients[^1]));
         Assert.Equal([1], await RepliesAsync(_clients[0]));
     }
@@ -295,7 +304,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     [Fact]
     public async Task Until_the_highest_executed_number_of_a_client_is_known_its_commands_are_looked_up_before_ordering()
     {
-        var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
+        var client = await RawClient.OpenAsync(_listener, new ReplicaId(0), Genesis.ChainId, TestValidators.Session(1));
         _clients.Add(client);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
         await client.SendAsync(Segment(1, 7));
@@ -304,19 +313,13 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_gateway_with_the_released_setup_looks_up_batches_with_the_released_message()
+    public async Task A_gateway_with_the_released_setup_looks_up_unsigned_batches_with_the_released_message()
     {
-        var gateway = Sys.ActorOf(GatewayActor.Props(
-            new GatewayActor.Setup(Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)));
-        gateway.Tell(new GatewayActor.ExecutorReady(_executor));
-        gateway.Tell(new ConsensusReady(_consensus));
-        await using var listener = await ClientListener.StartAsync(
-            new ClientListenerOptions { Committee = Genesis.Committee, Replica = new ReplicaId(0), Limits = Genesis.Limits },
-            new GatewayActor.Handler(gateway));
-        using var client = await RawClient.GreetAsync(listener, Genesis.ChainId, id: 1);
+        await UseUnsignedChainAsync();
+        using var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
 
-        await client.SendAsync(Segment(1, 7));
+        await client.SendAsync(client.Segment(7, [1]));
         _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
 
         Assert.Equal(7, Ordered().FirstSequence);
@@ -360,7 +363,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         var ask = _executor.ExpectMsg<ExecutorActor.Ask>();
         Assert.Equal([1, 2], ask.Query.ToArray());
         _executor.Reply(new ExecutorActor.Answered(ask.Asker, ask.Id, new Height(6), new byte[] { 3 }));
-        var reply = await client.ReceiveAsync(FrameType.QueryReply, QueryReply.Parser);
+        var reply = await ReceiveSignedAsync(client, FrameType.QueryReply, QueryReply.Parser);
         Assert.Equal((8ul, 6ul, 3), (reply.Id, reply.Height, reply.Result[0]));
     }
 
@@ -369,9 +372,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         const int Queries = 100;
         await _listener.DisposeAsync();
-        _listener = await ClientListener.StartAsync(
-            new ClientListenerOptions { Committee = Genesis.Committee, Replica = default, Limits = Genesis.Limits, MaxHeldBytes = 1 },
-            new GatewayActor.Handler(_gateway));
+        _listener = await ClientListener.StartAsync(Options with { MaxHeldBytes = 1 }, new GatewayActor.Handler(_gateway));
         var state = new ReplicatedState(new KeyValueStore(), Genesis.Limits);
         var scheduler = new QueryScheduler(state, Sys.Log, null, new ResultBacklog(), () => { }) { Time = _time };
         var client = await ConnectAsync(1);
@@ -392,7 +393,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
             var woken = _executor.ExpectMsg<ExecutorActor.Ask>();
             Assert.False(_executor.HasMessages);
             _executor.Reply(new ExecutorActor.Answered(woken.Asker, woken.Id, default, default));
-            Assert.Equal((ulong)id, (await client.ReceiveAsync(FrameType.QueryReply, QueryReply.Parser)).Id);
+            Assert.Equal((ulong)id, (await ReceiveSignedAsync(client, FrameType.QueryReply, QueryReply.Parser)).Id);
         }
     }
 
@@ -404,7 +405,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         var inquiry = _consensus.ExpectMsg<StatusInquiry>();
         Assert.True(inquiry.WithDigest);
         _consensus.Reply(inquiry with { Executed = new Height(12) });
-        var reply = await client.ReceiveAsync(FrameType.StatusReply, StatusReply.Parser);
+        var reply = await ReceiveSignedAsync(client, FrameType.StatusReply, StatusReply.Parser);
         Assert.Equal((4ul, 12ul, "described"), (reply.Id, reply.ExecutedHeight, reply.Version));
     }
 
@@ -415,22 +416,52 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         TestValidators.Segment(client, first, [.. Enumerable.Repeat(new byte[] { 1 }, count)]);
 
     private static SegmentResults ResultOf(CommandSegment segment) =>
-        SegmentResults.TryRead(segment.Client, segment.FirstSequence, segment.Count, new byte[2 * segment.Count])!;
+        SegmentResults.TryRead(
+            segment.Client, segment.FirstSequence, segment.Count, new byte[2 * segment.Count], new Execution(new Height(1), segment.BodyDigest))!;
 
     private static Task RetryAsync(RawClient client, CommandSegment segment) =>
         client.SendAsync(FrameType.Submit, new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(segment.Encoded.Span), Retry = true });
 
+    /// <summary>Replaces the gateway with one that has the released setup, on a chain of the oldest format.</summary>
+    private async Task UseUnsignedChainAsync()
+    {
+        _isSigned = false;
+        _gateway = Sys.ActorOf(GatewayActor.Props(
+            new GatewayActor.Setup(Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)));
+        _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
+        _gateway.Tell(new ConsensusReady(_consensus));
+        await _listener.DisposeAsync();
+        _listener = await ClientListener.StartAsync(
+            Options with { Limits = new ProtocolLimits(), Signatures = null }, new GatewayActor.Handler(_gateway));
+    }
+
     private async Task<RawClient> ConnectAsync(ulong id, long highest = 0, bool isNew = true)
     {
-        var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: id);
+        var client = _isSigned
+            ? await RawClient.OpenAsync(_listener, new ReplicaId(0), Genesis.ChainId, TestValidators.Session(id))
+            : await RawClient.GreetAsync(_listener, Genesis.ChainId, id: id);
         _clients.Add(client);
         if (isNew)
         {
             Assert.Equal(client.ClientId, _executor.ExpectMsg<ExecutorActor.HighestOf>().Client);
             _executor.Reply(new ExecutorActor.Highest(client.ClientId, highest));
         }
+        else
+        {
+            // Opening a session has no response, so a query shows that the gateway knows the connection.
+            await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
+            _executor.ExpectMsg<ExecutorActor.Ask>();
+        }
 
         return client;
+    }
+
+    private static async Task<T> ReceiveSignedAsync<T>(RawClient client, FrameType expected, Google.Protobuf.MessageParser<T> parser)
+        where T : Google.Protobuf.IMessage<T>
+    {
+        var signed = await client.ReceiveAsync(FrameType.Signed, Signed.Parser);
+        Assert.Equal(expected, (FrameType)signed.Type);
+        return parser.ParseFrom(signed.Message);
     }
 
     private void AnswerNotExecuted() =>
@@ -447,11 +478,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     private void Execute(params CommandSegment[] segments) => _gateway.Tell(new ExecutorActor.Executed([.. segments.Select(ResultOf)]));
 
     /// <summary>The first sequence numbers of the segments in the next reply, whose signature must be the replica's.</summary>
-    private static async Task<IReadOnlyList<long>> RepliesAsync(RawClient client)
+    private async Task<IReadOnlyList<long>> RepliesAsync(RawClient client)
     {
         var replies = await client.ReceiveAsync(FrameType.Replies, Replies.Parser);
-        var results = replies.Segments.Select(segment => WireValues.Results(client.ClientId, segment)!).ToList();
-        var statement = SignedBytes.Reply(Genesis.ChainId, new ReplicaId(0), client.ClientId, SegmentResults.DigestOf(results));
+        var results = replies.Segments
+            .Select(segment => _isSigned ? WireValues.SignedResults(client.ClientId, segment)! : WireValues.Results(client.ClientId, segment)!).ToList();
+        var statement = _isSigned
+            ? SignedBytes.Reply(Genesis.ChainId, Epoch.Genesis, new ReplicaId(0), client.ClientId, SegmentResults.ReceiptsOf(results))
+            : SignedBytes.Reply(Genesis.ChainId, new ReplicaId(0), client.ClientId, SegmentResults.DigestOf(results));
         Assert.True(new IdentityKeys(Genesis).Verify(new ReplicaId(0), statement, new HotStuff.Consensus.Signature(replies.Signature.Memory)));
         return [.. results.Select(result => result.FirstSequence)];
     }

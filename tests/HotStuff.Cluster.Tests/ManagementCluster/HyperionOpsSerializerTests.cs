@@ -1,12 +1,11 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using CsCheck;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Valid and hostile bytes from members of the management cluster.</summary>
-public sealed class HyperionOpsSerializerTests : TestKit
+public sealed class HyperionOpsSerializerTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly HyperionOpsSerializer _serializer;
 

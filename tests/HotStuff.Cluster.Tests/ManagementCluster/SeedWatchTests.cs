@@ -1,11 +1,10 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>A member whose seeds come and go, in virtual time.</summary>
-public sealed class SeedWatchTests : TestKit
+public sealed class SeedWatchTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Address Seed = new("akka.tcp", "ops", "seed", 4053);
     private static readonly Address Other = new("akka.tcp", "ops", "replica", 4053);

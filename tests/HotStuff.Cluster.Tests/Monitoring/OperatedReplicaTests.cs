@@ -10,7 +10,7 @@ public sealed class OperatedReplicaTests : ActorTests
     [Fact]
     public void A_paused_replica_sends_nothing_and_restarts_its_timers_when_resumed()
     {
-        var replica = OneReplica.Busy(this, "chained", self: 0);
+        var replica = OneReplica.Busy(this, "hotstuff2", self: 0);
         replica.Operate(new OperatorRequest.Pause());
         replica.Receive(replica.Says.Propose(replica.Says.Child(1)));
         Clock.Advance(Ms(5000));
@@ -26,7 +26,7 @@ public sealed class OperatedReplicaTests : ActorTests
     [Fact]
     public void A_replica_gives_up_its_view_when_it_is_told_to_and_not_while_it_is_paused()
     {
-        var replica = OneReplica.Busy(this, "chained", self: 0);
+        var replica = OneReplica.Busy(this, "hotstuff2", self: 0);
         replica.Operate(new OperatorRequest.Pause());
         replica.Operate(new OperatorRequest.TimeOutView());
         replica.ExpectNothing();
@@ -41,7 +41,7 @@ public sealed class OperatedReplicaTests : ActorTests
     [Fact]
     public void A_frame_holds_the_events_since_the_previous_one_and_none_from_before_the_watch()
     {
-        var replica = OneReplica.Busy(this, "chained", self: 0);
+        var replica = OneReplica.Busy(this, "hotstuff2", self: 0);
         Assert.Empty(replica.TakeFrame(this).Occurrences);
         replica.Receive(replica.Says.Propose(replica.Says.Child(1)));
         var frame = replica.TakeFrame(this);

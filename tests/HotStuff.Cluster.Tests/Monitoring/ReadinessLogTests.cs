@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using Akka.TestKit.Xunit2;
 using HotStuff.Client;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The reasons that <c>/readyz</c> reports are also logged, for later analysis.</summary>
-public sealed class ReadinessLogTests : TestKit
+public sealed class ReadinessLogTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Readiness Slow = new($"its clock is {15} s behind those of the others");
 

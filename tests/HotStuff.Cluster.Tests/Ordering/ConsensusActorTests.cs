@@ -282,7 +282,7 @@ public sealed class ConsensusActorTests : ActorTests
         actor.Tell(Changed(Proven(1, leader)));
         leader.ExpectMsg<OutboundFrame>();
         actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
-        var passed = Assert.IsType<PassOn>(Samples.Decode(leader.ExpectMsg<OutboundFrame>()));
+        var passed = Sent<PassOn>(leader);
         Assert.Equal((OwnTokenFor(1), new ReplicaId(2)), (passed.Token, passed.From));
         Assert.Equal(Segment.Key, passed.Segments.Single().Key);
     }

@@ -18,7 +18,7 @@ public sealed class CryptoActorTests : ActorTests
         """;
 
     private static readonly TestValidators Validators = TestValidators.Four;
-    private static readonly ProtocolLimits SignedLimits = new() { SignedCommands = true };
+    private static readonly ProtocolLimits DefaultLimits = ChainOptions.Default.Limits;
 
     private readonly NodeCounters _counters = new();
     private readonly TestProbe _peers;
@@ -148,29 +148,29 @@ public sealed class CryptoActorTests : ActorTests
     {
         var request = new BlockRequest(TokenOf(1), new ReplicaId(1), 1, _block.Id, Height.Genesis, 1000);
         var response = new BlockResponse(TokenOf(2), new ReplicaId(2), 1, [], More: false);
-        var passOn = new PassOn(TokenOf(1), new ReplicaId(1), [Samples.Segment]);
+        var passOn = new PassOn(TokenOf(1), new ReplicaId(1), [Counting.Segment(7, 1)]);
         Tell(WireEncoder.Encode(request with { Token = TokenOf(2) }));
         Tell(WireEncoder.Encode(response with { Token = 0 }));
-        Tell(WireEncoder.Encode(passOn with { Token = OwnTokenFor(1) }, Samples.Limits).Single());
+        Tell(WireEncoder.Encode(passOn with { Token = OwnTokenFor(1) }, TestValidators.Limits).Single());
         Nothing();
         Assert.Equal(3, _counters.UnprovenMessages);
 
         Tell(WireEncoder.Encode(request));
         Tell(WireEncoder.Encode(response));
-        Tell(WireEncoder.Encode(passOn, Samples.Limits).Single());
+        Tell(WireEncoder.Encode(passOn, TestValidators.Limits).Single());
         Assert.Equal(request, _sync.ExpectMsg<BlockRequest>());
         Assert.Equal(1, _sync.ExpectMsg<BlockResponse>().Request);
         var arrived = _consensus.ExpectMsg<ClientEvent>().Event;
         Assert.True(arrived.PassedOn);
-        Assert.Equal(Samples.Segment.Key, arrived.Segments.Single().Key);
+        Assert.Equal(Counting.Segment(7, 1).Key, arrived.Segments.Single().Key);
     }
 
     [Fact]
     public void Forwarded_commands_that_no_client_signed_are_dropped_and_counted()
     {
-        var (genesis, _) = KeyGenerator.Generate("signed", 4, limits: Samples.Limits);
+        var genesis = Validators.Genesis;
         using var signer = ClientSigner.Create(genesis.ChainId, Height.Genesis);
-        using var elsewhere = ClientSigner.Create(Validators.Genesis.ChainId, Height.Genesis);
+        using var elsewhere = ClientSigner.Create(Samples.Chain, Height.Genesis);
         var (good, forged) = (Signed(signer, 1), Signed(elsewhere, 2));
         var actor = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(new CryptoActor.Setup(
             new WireDecoder(genesis.Committee, genesis.Limits), new MessageVerifier(genesis), _peers, _sync, ActorRefs.Nobody, _counters)));
@@ -228,7 +228,7 @@ public sealed class CryptoActorTests : ActorTests
     public void A_replayed_message_uses_the_share_of_its_connection_and_not_that_of_its_signer()
     {
         var (source, replayed) = (new RecordedSource { Peer = new ReplicaId(2) }, WireEncoder.Encode(Validators.FirstProposal()));
-        var forward = WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [Samples.Segment]), Samples.Limits).Single();
+        var forward = WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [Counting.Segment(7, 1)]), TestValidators.Limits).Single();
         _actor.Tell(new InboundFrame(replayed.Manifest, replayed.Bytes) { Source = source });
         _actor.Tell(new InboundFrame(forward.Manifest, forward.Bytes) { Source = source });
 
@@ -320,10 +320,10 @@ public sealed class CryptoActorTests : ActorTests
         var shares = new ShareCache();
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
         var actor = Sys.ActorOf(
-            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, SignedLimits), verifier, _peers, _sync, TestActor, _counters)));
+            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, DefaultLimits), verifier, _peers, _sync, TestActor, _counters)));
         Introduce(actor);
 
-        actor.Tell(WireEncoder.Encode(TimedProposal([.. batches])).Received());
+        actor.Tell(WireEncoder.Encode(Validators.FirstProposal([.. batches])).Received());
 
         AwaitAssert(() => Assert.Equal(1, _counters.RefusedFor(Refusal.UnsignedCommands)), Eventually.Deadline);
         Nothing();
@@ -365,8 +365,7 @@ public sealed class CryptoActorTests : ActorTests
     [Fact]
     public void A_proposal_that_comes_just_before_its_epoch_begins_is_verified_then()
     {
-        var (chain, leader) = (Validators.Genesis.Committee.Chain, new ReplicaId(1));
-        var block = Block.Create(chain, new Epoch(1), new View(1), new Height(1), leader, Block.GenesisCertificate(chain), []);
+        var block = Validators.CreateBlock(view: 1, height: 1, Block.GenesisCertificate(Validators.Genesis.ChainId), [], epoch: new Epoch(1));
         Tell(WireEncoder.Encode(new Proposal(block, null, Validators.FirstProposal().Signature)));
         _consensus.ExpectMsg<OtherEpoch>();
         // Another peer's junk does not displace it.
@@ -384,7 +383,7 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     private Props Props(TimeProvider? time = null) => CryptoActor.Props(new CryptoActor.Setup(
-        new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters)
+        new WireDecoder(Validators.Genesis.Committee, TestValidators.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters)
     {
         Time = time ?? TimeProvider.System,
     });
@@ -400,7 +399,7 @@ public sealed class CryptoActorTests : ActorTests
     {
         var (genesis, shares) = (Validators.Genesis, new ShareCache());
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
-        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, SignedLimits), verifier, _peers, _sync, TestActor, _counters);
+        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, DefaultLimits), verifier, _peers, _sync, TestActor, _counters);
         var actor = system.ActorOf(CryptoActor.Props(setup with { Time = keys }).WithMailbox("fair"));
         Introduce(actor);
         return actor;
@@ -415,9 +414,9 @@ public sealed class CryptoActorTests : ActorTests
             [.. Enumerable.Range(1, count).Select(first => CommandSegment.Create(chain, client, first, new Height(100), [new byte[1]]))];
         var frame = kind switch
         {
-            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), SignedLimits).Single(),
-            MessageWithBatches.Proposal => WireEncoder.Encode(TimedProposal(batches)),
-            _ => Encoded(new ForwardedProposal(new ReplicaId(2), TimedProposal(batches))),
+            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), DefaultLimits).Single(),
+            MessageWithBatches.Proposal => WireEncoder.Encode(Validators.FirstProposal(batches)),
+            _ => Encoded(new ForwardedProposal(new ReplicaId(2), Validators.FirstProposal(batches))),
         };
         return new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = new(2) } };
     }
@@ -428,15 +427,6 @@ public sealed class CryptoActorTests : ActorTests
         PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Segments.Count,
         _ => 0,
     };
-
-    /// <summary>The first proposal of a chain on which clients sign, and whose blocks therefore have a time.</summary>
-    private static Proposal TimedProposal(CommandSegment[] batches)
-    {
-        var chain = Validators.Genesis.ChainId;
-        var block = Block.Create(
-            chain, Epoch.Genesis, new View(1), new Height(1), DateTimeOffset.UnixEpoch, new ReplicaId(1), Block.GenesisCertificate(chain), batches, []);
-        return new Proposal(block, null, Validators.Signers[1].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id)));
-    }
 
     /// <summary>Encodes a message as its signer would send it to us.</summary>
     private static OutboundFrame Encoded(ConsensusMessage message) => WireEncoder.Encode(message, TokenOf(message.From.Index));

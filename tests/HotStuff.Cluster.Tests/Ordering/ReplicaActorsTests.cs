@@ -1,154 +1,153 @@
+using Akka.Actor;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.TestKit;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>All actors of several replicas, with real signatures and in virtual time: commands, view changes, stragglers.</summary>
-public sealed class ReplicaActorsTests : ActorTests
+public sealed class ReplicaActorsTests : ClusterScenarios
 {
     [Fact]
-    public void Commands_are_committed_and_answered_by_everybody_without_any_time_passing()
+    public void Commands_are_committed_and_executed_by_all_replicas_without_waiting_for_a_timer()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
+        Start();
         for (var i = 1; i <= 5; i++)
-            cluster.Submit(i % 4, Counting.Segment(7, i));
-        Assert.All(cluster.All, replica => Assert.Equal([1, 2, 3, 4, 5], replica.Sums));
-        Agree(cluster);
-        Assert.All(cluster.All, replica => Assert.Equal(0, replica.Replica.Status.Timeouts));
+        {
+            var submitted = Cluster.Now;
+            Increment(i % 4);
+            AssertExecuted(Cluster.Replicas);
+            Assert.InRange(Cluster.Now - submitted, TimeSpan.Zero, Moment);
+        }
+
+        Assert.All(Cluster.Replicas, replica => Assert.Equal(0, StatusOf(replica).Timeouts));
     }
 
     [Fact]
     public void Commands_sent_twice_and_to_several_gateways_run_once()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
-        foreach (var gateway in new[] { 0, 1, 1, 2, 3 })
-            cluster.Submit(gateway, Counting.Segment(7, 1, 3));
-        cluster.Submit(2, Counting.Segment(7, 2, 3));
-        cluster.Run(Ms(3000));
-        Assert.All(cluster.All, replica => Assert.Equal(4, replica.Sums.Distinct().Count()));
-        Assert.All(cluster.All, replica => Assert.Equal([1, 2, 3], replica.Sums.Take(3)));
-        Assert.All(cluster.All, replica => Assert.Equal(4, replica.Sums.Max()));
-        Agree(cluster);
+        Start();
+        var chain = Cluster.World.Genesis.ChainId;
+        using var client = ClientSigner.Create(chain, Height.Genesis, new byte[32]);
+        // The real client never sends overlapping batches, so these go straight to the consensus actors.
+        foreach (var (gateway, first) in new[] { (0, 1), (1, 1), (1, 1), (2, 1), (3, 1), (2, 2) })
+        {
+            var batch = CommandSegment.Create(chain, client, first, new Height(100), [Counting.Increment, Counting.Increment, Counting.Increment]);
+            ((IOperatedNode)Cluster.Find(gateway).Node.Node!).ConsensusSystem.ActorSelection("/user/consensus")
+                .Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], PassedOn: false)), ActorRefs.NoSender);
+            Cluster.Advance(Moment);
+        }
+
+        Cluster.Advance(Ms(3000));
+        Assert.Equal(4 + 1, Counting.Sum(Cluster.Submit(Counting.Increment).WaitForResponse()));
+        Cluster.AdvanceUntilSameState();
     }
 
     [Fact]
     public void The_cluster_is_idle_when_there_is_nothing_to_order()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
-        cluster.Submit(0, Counting.Segment(7, 1));
-        cluster.Run(Ms(1000));
-        cluster.Delivered.Clear();
-        var view = cluster.All.Max(replica => replica.View);
-        cluster.Run(Ms(10_000));
-        // Each replica only sends reminders of its view, to one peer at a time.
-        Assert.All(cluster.Delivered, frame => Assert.Equal(Manifests.NextView, frame.Manifest));
-        Assert.InRange(cluster.Delivered.Count, 1, 2 * 4 * Ms(10_000) / PeersActor.ReminderInterval);
-        Assert.All(cluster.All, replica => Assert.Equal(view, replica.View));
+        Start();
+        Increment(0);
+        Cluster.Advance(Ms(1000));
+        Delivered.Clear();
+        var view = Cluster.View;
+        Cluster.Advance(Ms(10_000));
+        // Apart from checksums, each replica only sends reminders of its view, to one peer at a time.
+        Delivered.RemoveAll(message => message.Frame.Manifest == Manifests.Checksums);
+        Assert.All(Delivered, message => Assert.Equal(Manifests.NextView, message.Frame.Manifest));
+        Assert.InRange(Delivered.Count, 1, 2 * 4 * Ms(10_000) / PeersActor.ReminderInterval);
+        Assert.All(Cluster.Replicas, replica => Assert.Equal(view, ViewOf(replica)));
     }
 
     [Fact]
     public void A_replica_that_missed_the_last_command_learns_of_it_although_nothing_follows()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
-        cluster.Run(Ms(100));
-        cluster.CutOff(3);
-        cluster.Submit(0, Counting.Segment(7, 1));
-        cluster.RunUntil(() => cluster.Live.All(replica => replica.Sums is [1]));
-        cluster.Run(Ms(1000));
-        cluster.Reconnect(3);
-        cluster.Run(4 * PeersActor.ReminderInterval);
-        Assert.All(cluster.All, replica => Assert.Equal([1], replica.Sums));
+        Start();
+        Cluster.Subscribe<CommandCommitted>(TestActor, replica: 3);
+        Silence(3);
+        Increment(0);
+        AssertExecuted(AllBut(3));
+        Cluster.Advance(Ms(1000));
+        ExpectNoMsg(TimeSpan.Zero);
+        Cluster.Heal();
+        Cluster.Advance(4 * PeersActor.ReminderInterval);
+        ExpectMsg<CommandCommitted>();
+        AssertExecuted(Cluster.Replicas);
     }
 
     [Fact]
-    public void A_leader_that_is_silent_is_replaced_after_the_timeout_and_not_before()
+    public void A_command_at_one_gateway_is_enough_to_replace_a_silent_leader()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
-        cluster.CutOff(1);
-        cluster.Submit(0, Counting.Segment(7, 1));
+        Start();
+        var others = AllBut(Cluster.Leader);
+        Silence(Cluster.Leader);
+        Increment(others[0]);
         // After half a timeout the gateway forwards the command to all replicas, which then start their timers.
-        cluster.Run(Ms(240));
-        Assert.All(cluster.Live, replica => Assert.Equal(new View(1), replica.View));
-        cluster.RunUntil(() => cluster.Live.All(replica => replica.Sums is [1]));
-        Assert.All(cluster.Live, replica => Assert.True(replica.Replica.Status.Timeouts >= 1));
-        Agree(cluster);
+        Cluster.Advance(Ms(240));
+        Assert.Equal(1, Cluster.View);
+        // Before the client's retry at another gateway.
+        Cluster.AdvanceUntil(() => others.All(replica => StatusOf(replica).Timeouts >= 1), Ms(500));
+        AssertExecuted(others);
 
-        cluster.Reconnect(1);
-        cluster.Submit(2, Counting.Segment(7, 2));
-        cluster.RunUntil(() => cluster.All.All(replica => replica.Sums is [1, 2]));
-        Agree(cluster);
+        Cluster.Heal();
+        Increment(others[1]);
+        AssertExecuted(Cluster.Replicas);
     }
 
     [Fact]
     public void As_many_silent_leaders_in_a_row_as_may_be_faulty_are_replaced()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Seven, 0, 1, 2, 3, 4, 5, 6);
-        cluster.CutOff(1);
-        cluster.CutOff(2);
-        cluster.Submit(0, Counting.Segment(7, 1));
-        cluster.RunUntil(() => cluster.Live.All(replica => replica.Sums is [1]));
-        Assert.All(cluster.Live, replica => Assert.True(replica.Replica.Status.Timeouts >= 2));
-        Agree(cluster);
+        Start(ChainOptions.Default.Protocol, "round-robin", replicas: 7);
+        Silence(1, 2);
+        Increment(0);
+        AssertExecuted(AllBut(1, 2));
+        Assert.All(AllBut(1, 2), replica => Assert.True(StatusOf(replica).Timeouts >= 2));
     }
 
     [Fact]
     public void Commits_continue_with_one_replica_of_four_dead_from_the_start()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 3);
+        Start();
+        Cluster.Kill(2);
         for (var i = 1; i <= 6; i++)
         {
-            cluster.Submit(i % 2, Counting.Segment(7, i));
-            var done = i;
-            cluster.RunUntil(() => cluster.All.All(replica => replica.Executed.Count == done));
+            Increment(i % 2);
+            AssertExecuted(AllBut(2));
         }
-
-        Assert.All(cluster.All, replica => Assert.Equal([1, 2, 3, 4, 5, 6], replica.Sums));
-        Agree(cluster);
     }
 
     [Fact]
     public void Fewer_than_a_quorum_commit_nothing_and_continue_when_the_quorum_is_back()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
-        cluster.CutOff(2);
-        cluster.CutOff(3);
-        cluster.Submit(0, Counting.Segment(7, 1));
-        cluster.Run(Ms(5000));
-        Assert.All(cluster.All, replica => Assert.Empty(replica.Executed));
-        cluster.Reconnect(3);
-        cluster.RunUntil(() => cluster.Live.All(replica => replica.Sums is [1]));
+        Start();
+        Cluster.Subscribe<CommandCommitted>(TestActor);
+        Silence(2, 3);
+        Increment(0);
+        Cluster.Advance(Ms(5000));
+        ExpectNoMsg(TimeSpan.Zero);
+        Cluster.Heal();
+        Silence(2);
+        AssertExecuted(AllBut(2));
     }
 
     [Fact]
-    public void A_straggler_catches_up_over_several_answers_and_chunks_and_then_takes_part()
+    public void A_straggler_catches_up_over_several_responses_and_then_takes_part()
     {
-        var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2);
-        for (var i = 1; i <= 40; i++)
+        Start(new ActorClusterOptions { Settings = settings => settings with { Sync = settings.Sync with { MaxResponseBytes = 4096 } } });
+        Cluster.Kill(3);
+        while (StoreOf(0).CommittedHeight <= new Height(100))
         {
-            cluster.Submit(0, Counting.Segment(7, i));
-            var done = i;
-            cluster.RunUntil(() => cluster.All.All(replica => replica.Executed.Count == done));
+            Increment(0);
+            AssertExecuted(AllBut(3));
         }
 
-        Assert.True(cluster[0].Store.CommittedHeight > new Height(100), $"only {cluster[0].Store.CommittedHeight}");
-        cluster.Delivered.Clear();
-        cluster.Start(3);
-        cluster.RunUntil(() => cluster[3].Sums.Count == 40);
-        Assert.Equal(Enumerable.Range(1, 40).Select(i => (long)i), cluster[3].Sums);
-        Assert.True(cluster.Delivered.Count(frame => frame == (Manifests.BlockResponse, 3)) > 2);
-        Agree(cluster);
+        Cluster.Restart(3);
+        Cluster.AdvanceUntilSameState();
+        Assert.True(Delivered.Count(message => message is { Kind: ReplicaMessageKind.Blocks, To: 3 }) > 2);
 
         // Without replica 0 the straggler is needed for every quorum.
-        cluster.CutOff(0);
-        cluster.Submit(1, Counting.Segment(7, 41));
-        cluster.RunUntil(() => cluster.Live.All(replica => replica.Executed.Count == 41));
-        Agree(cluster);
-    }
-
-    /// <summary>Of any two committed chains one is a prefix of the other.</summary>
-    private static void Agree(ReplicaActors cluster)
-    {
-        var longest = cluster.All.Select(replica => replica.Chain).MaxBy(chain => chain.Count)!;
-        Assert.NotEmpty(longest);
-        Assert.All(cluster.All, replica => Assert.Equal(longest.Take(replica.Chain.Count), replica.Chain));
+        Silence(0);
+        Increment(1);
+        AssertExecuted(AllBut(0));
     }
 }

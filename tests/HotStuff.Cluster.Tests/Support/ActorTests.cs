@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
@@ -9,8 +8,10 @@ namespace HotStuff.Cluster.Tests;
 /// Tests actors in virtual time. Actors made with ActorOfAsTestActorRef run on the sender's thread, so there are no races: when Tell or
 /// Advance returns, all of its consequences have been processed.
 /// </summary>
-public abstract class ActorTests : TestKit
+public abstract class ActorTests : Akka.TestKit.Xunit2.TestKit
 {
+    private static readonly WireDecoder Decoder = new(TestValidators.Four.Genesis.Committee, TestValidators.Limits);
+
     protected ActorTests()
         : base("""
             akka {
@@ -46,7 +47,7 @@ public abstract class ActorTests : TestKit
     internal static UInt128 OwnTokenFor(int peer) => (UInt128)(0x2000 + peer);
 
     internal static T Sent<T>(TestProbe peer)
-        where T : PeerMessage => Assert.IsType<T>(Samples.Decode(peer.ExpectMsg<OutboundFrame>()));
+        where T : PeerMessage => Assert.IsType<T>(Decoder.Decode(peer.ExpectMsg<OutboundFrame>().Received(), out _));
 
     public sealed class RecordingActor(Action<object> record) : UntypedActor
     {

@@ -1,30 +1,31 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>The validators of a chain with real keys, and builders for their messages.</summary>
+/// <summary>
+/// The validators of a chain with real keys, and builders for their messages, for tests of single actors. The chain is the default one,
+/// with small blocks and with round-robin leaders, so that replica v leads view v.
+/// </summary>
 internal sealed class TestValidators
 {
-    public static readonly TestValidators One = new(1);
-    public static readonly TestValidators Four = new(4);
-    public static readonly TestValidators Seven = new(7);
+    public static readonly ProtocolLimits Limits =
+        ChainOptions.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 4096, MaxCommandBytes = 512 };
 
-    /// <summary>Four validators that take a snapshot every 16 blocks, in pieces of 1 KiB.</summary>
-    public static readonly TestValidators Checkpointing = new(
-        4, Samples.Limits with { SnapshotBlocks = 16, MaxBlockBytes = 1024, MaxCommandBytes = 768 });
+    public static readonly TestValidators One = new(1, ChainOptions.Default.Protocol);
+    public static readonly TestValidators Four = new(4, ChainOptions.Default.Protocol);
 
-    private static readonly TestValidators FastFour = new(4, protocol: "fast");
-    private static readonly TestValidators FastNine = new(9, protocol: "fast");
+    private static readonly ConcurrentDictionary<(int Count, string Protocol), TestValidators> Variants = [];
+    private static readonly ConcurrentDictionary<ulong, ClientSigner> Sessions = [];
 
-    private TestValidators(int count, ProtocolLimits? limits = null, string protocol = "chained")
+    private TestValidators(int count, string protocol)
     {
         // Use the same keys in every run: they determine the block ids, and thereby which snapshots are taken.
         var secrets = 0;
-        (Genesis, var keys) = KeyGenerator.Generate(
-            "actors", count, signedCommands: false, limits: limits ?? Samples.Limits, protocol: protocol,
-            secret: length => SHA256.HashData([(byte)secrets++])[..length]);
+        var options = new ChainOptions { Protocol = protocol, Leaders = "round-robin", Limits = Limits };
+        (Genesis, var keys) = KeyGenerator.Create("actors", count, options, secret: length => SHA256.HashData([(byte)secrets++])[..length]);
         Signers = [.. keys.Select(pair => pair.CreateSigner())];
     }
 
@@ -35,17 +36,12 @@ internal sealed class TestValidators
     private ChainId Chain => Genesis.ChainId;
 
     /// <summary>The smallest committee that tolerates one or two faulty replicas in a variant of the protocol.</summary>
-    public static TestValidators ThatBear(int faulty, string protocol) => (faulty, protocol) switch
-    {
-        (1, "fast") => FastFour,
-        (2, "fast") => FastNine,
-        (1, _) => Four,
-        _ => Seven,
-    };
+    public static TestValidators ThatBear(int faulty, string protocol) => Variants.GetOrAdd(
+        (protocol == "fast" ? (5 * faulty) - 1 : (3 * faulty) + 1, protocol), key => new TestValidators(key.Count, key.Protocol));
 
-    public Replica CreateReplica(int index, RecoveredState? recovered = null, ReplicaOptions? options = null, string protocol = "chained") => new(
+    public Replica CreateReplica(int index, RecoveredState? recovered = null, ReplicaOptions? options = null) => new(
         Genesis.Committee,
-        ProtocolRules.Create(protocol)!,
+        ProtocolRules.Create(Genesis.Protocol)!,
         new RoundRobin(Genesis.Committee),
         Signers[index],
         (options ?? new ReplicaOptions()) with { Limits = Genesis.Limits },
@@ -65,9 +61,17 @@ internal sealed class TestValidators
         return new Complaint(statement, new SignatureShare(new ReplicaId(signer), share), Block.GenesisCertificate(Genesis.ChainId), null, null);
     }
 
+    /// <summary>A block of a view's leader. Its time is fixed by default, so that its id is the same in every run.</summary>
+    public Block CreateBlock(
+        long view, long height, QuorumCertificate justify, CommandSegment[] segments, DateTimeOffset? time = null, Epoch epoch = default) =>
+        Block.Create(
+            Chain, epoch, new View(view), new Height(height), time ?? DateTimeOffset.UnixEpoch,
+            new RoundRobin(Genesis.Committee).LeaderOf(new View(view)), justify, segments, [], Limits.BatchDigests);
+
     public Proposal FirstProposal(params CommandSegment[] segments)
     {
-        var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(1), Block.GenesisCertificate(Chain), segments);
+        // A replica votes for commands only in a recent block.
+        var block = CreateBlock(view: 1, height: 1, Block.GenesisCertificate(Chain), segments, segments is [] ? null : DateTimeOffset.UtcNow);
         return new Proposal(block, null, Signers[1].Sign(SignedBytes.Proposal(Chain, block.Epoch, block.View, block.Id)));
     }
 
@@ -84,15 +88,21 @@ internal sealed class TestValidators
         for (var height = 1; height <= count; height++)
         {
             var justify = new QuorumCertificate(StatementOf(parent), Samples.Bytes(1));
-            parent = Block.Create(Chain, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(height % 4), justify, segments?.Invoke(height) ?? []);
+            parent = CreateBlock(view: height, height, justify, segments?.Invoke(height) ?? []);
             blocks.Add(parent);
         }
 
         return blocks;
     }
 
+    /// <summary>The session key of a numbered client of <see cref="Four"/>.</summary>
+    public static ClientSigner Session(ulong client) =>
+        Sessions.GetOrAdd(client, number => ClientSigner.Create(Four.Chain, Height.Genesis, SHA256.HashData(BitConverter.GetBytes(number))));
+
+    public static ClientId IdOf(ulong client) => Session(client).Client;
+
     public static CommandSegment Segment(ulong client, long first, params byte[][] commands) =>
-        CommandSegment.Create(new ClientId(client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
+        CommandSegment.Create(Four.Chain, Session(client), first, new Height(20_000), [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
 
     private static VoteStatement StatementOf(Block block) => new(Epoch.Genesis, block.View, block.Id, Phase.Generic);
 }

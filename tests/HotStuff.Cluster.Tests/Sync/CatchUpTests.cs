@@ -236,7 +236,7 @@ public sealed class CatchUpTests : ActorTests
         var served = new List<int>();
         for (var start = 0; start < 2; start++)
         {
-            using var store = RocksDbStore.Open(directory, Validators.Genesis.ChainId, Samples.Limits, Durability.Os);
+            using var store = RocksDbStore.Open(directory, Validators.Genesis.ChainId, TestValidators.Limits, Durability.Os);
             var actor = StartActor(store);
             Offer(actor, certificate);
             for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
@@ -265,7 +265,7 @@ public sealed class CatchUpTests : ActorTests
     private IActorRef StartActor(IReplicaStore store)
     {
         var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
-            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, Samples.Limits, new SyncSettings(100_000, Timeout, 10_000),
+            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, TestValidators.Limits, new SyncSettings(100_000, Timeout, 10_000),
                 _peers[0], _counters)
         {
             VerifierOf = epoch => epoch == Epoch.Genesis ? _verifier : null,
@@ -281,8 +281,7 @@ public sealed class CatchUpTests : ActorTests
         for (var height = 1; height <= count; height++)
         {
             var justify = height == 1 ? Block.GenesisCertificate(Validators.Genesis.ChainId) : Validators.Certify(parent);
-            chain.Add(parent = Block.Create(
-                Validators.Genesis.ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(height % 4), justify, [Counting.Segment(7, height)]));
+            chain.Add(parent = Validators.CreateBlock(view: height, height, justify, [Counting.Segment(7, height)]));
         }
 
         return chain.ToImmutable();
@@ -343,7 +342,7 @@ public sealed class CatchUpTests : ActorTests
     private static new T Sent<T>(TestProbe peer)
         where T : PeerMessage
     {
-        Assert.True(new WireDecoder(Validators.Genesis.Committee, Samples.Limits).TryDecode(peer.ExpectMsg<OutboundFrame>().Received(), out var message, out _));
+        Assert.True(new WireDecoder(Validators.Genesis.Committee, TestValidators.Limits).TryDecode(peer.ExpectMsg<OutboundFrame>().Received(), out var message, out _));
         return Assert.IsType<T>(message);
     }
 
@@ -367,12 +366,12 @@ public sealed class CatchUpTests : ActorTests
 
     private (SnapshotManifest Manifest, byte[] Contents, CheckpointCertificate Certificate) Snapshot(int height)
     {
-        var state = new ReplicatedState(new KeyValueStore(), Samples.Limits);
+        var state = new ReplicatedState(new KeyValueStore(), TestValidators.Limits);
         foreach (var block in Chain.Take(height))
             state.Execute(block);
         var buffer = new SegmentedBuffer();
         state.Snapshot(buffer);
-        var manifest = SnapshotManifest.Of(Chain[height - 1], buffer.Written, Samples.Limits.SnapshotChunkBytes);
+        var manifest = SnapshotManifest.Of(Chain[height - 1], buffer.Written, TestValidators.Limits.SnapshotChunkBytes);
         var statement = new CheckpointStatement(Epoch.Genesis, manifest.Height, manifest.Block, manifest.Digest);
         var shares = Enumerable.Range(0, 3).Select(
             i => new SignatureShare(new ReplicaId(i), Validators.Signers[i].SignShare(SignedBytes.Checkpoint(Validators.Genesis.ChainId, statement))));
@@ -385,8 +384,8 @@ public sealed class CatchUpTests : ActorTests
         if (request.OfManifest)
         {
             var encoded = manifest.Encode();
-            var start = request.Piece * Samples.Limits.SnapshotChunkBytes;
-            return (encoded[start..Math.Min(encoded.Length, start + Samples.Limits.SnapshotChunkBytes)], encoded.Length);
+            var start = request.Piece * TestValidators.Limits.SnapshotChunkBytes;
+            return (encoded[start..Math.Min(encoded.Length, start + TestValidators.Limits.SnapshotChunkBytes)], encoded.Length);
         }
 
         var (from, length) = manifest.RangeOf(request.Piece);

@@ -1,5 +1,8 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
+using HotStuff.Storage;
+using HotStuff.TestKit;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -7,7 +10,7 @@ namespace HotStuff.Cluster.Tests;
 /// All actors of several replicas, with real signatures and in virtual time. They take a snapshot every 16 blocks and prune old blocks
 /// while one replica is down.
 /// </summary>
-public sealed class ComingBackTests : ActorTests
+public sealed class ComingBackTests : ClusterScenarios
 {
     private const int Away = 3;
 
@@ -15,6 +18,11 @@ public sealed class ComingBackTests : ActorTests
     private const long Forgetting = 64;
 
     private int _commands;
+
+    public ComingBackTests() => Start(new ActorClusterOptions
+    {
+        Chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 16, MaxBlockBytes = 1024, MaxCommandBytes = 768 } },
+    });
 
     public enum Lie
     {
@@ -37,77 +45,79 @@ public sealed class ComingBackTests : ActorTests
     [Fact]
     public void Blocks_and_snapshots_that_are_kept_do_not_grow_with_the_chain()
     {
-        var cluster = Started(0, 1, 2, 3);
-        RunTo(cluster, height: 200);
-        foreach (var replica in cluster.All)
+        RunTo(height: 200, Cluster.Replicas);
+        foreach (var replica in Cluster.Replicas)
         {
-            var snapshots = replica.Store.Snapshots.All;
+            var snapshots = SnapshotsOf(replica);
             Assert.True(snapshots.Count <= 3, $"{snapshots.Count} snapshots");
-            Assert.True(replica.Store.CommittedHeight.Number - replica.Store.OldestHeight.Number <= 3 * 16, $"{replica.Store.OldestHeight} to {replica.Store.CommittedHeight}");
+            Assert.True(StoreOf(replica).CommittedHeight.Number - StoreOf(replica).OldestHeight.Number <= 3 * 16, $"{StoreOf(replica).OldestHeight} to {StoreOf(replica).CommittedHeight}");
             Assert.Contains(snapshots, snapshot => snapshot.Certificate is not null);
         }
 
-        Agree(cluster);
+        Cluster.AdvanceUntilSameState();
     }
 
     [Fact]
     public void A_replica_that_was_away_until_others_had_forgotten_the_blocks_comes_back_by_snapshot()
     {
-        var cluster = Started(0, 1, 2, 3);
-        RunTo(cluster, height: 20);
-        cluster.CutOff(Away);
-        RunTo(cluster, height: 120);
-        Assert.All(cluster.Live, replica => Assert.True(replica.Store.OldestHeight > cluster[Away].Store.CommittedHeight.Next));
-        cluster.Delivered.Clear();
-        cluster.Reconnect(Away);
-        ComesBack(cluster);
-        Assert.Contains((Manifests.SnapshotResponse, Away), cluster.Delivered);
-        Assert.True(cluster[Away].Store.OldestHeight > new Height(20));
+        RunTo(height: 20, Cluster.Replicas);
+        Silence(Away);
+        RunTo(height: 120, AllBut(Away));
+        Assert.All(AllBut(Away), replica => Assert.True(StoreOf(replica).OldestHeight > StoreOf(Away).CommittedHeight.Next));
+        Delivered.Clear();
+        Cluster.Heal();
+        ComesBack();
+        Assert.Contains(Delivered, message => message is { Kind: ReplicaMessageKind.Snapshot, To: Away });
+        Assert.True(StoreOf(Away).OldestHeight > new Height(20));
     }
 
     [Fact]
     public void A_replica_with_an_empty_disk_joins_by_snapshot_and_is_then_as_good_as_any()
     {
-        var cluster = Started(0, 1, 2);
-        RunTo(cluster, Forgetting);
-        cluster.Start(Away);
-        ComesBack(cluster);
+        PruneWithoutAway();
+        Cluster.Restart(Away);
+        ComesBack();
         // Without replica 0, every quorum needs the returning replica, including those for checkpoints.
-        cluster.CutOff(0);
-        var before = CertifiedHeight(cluster[Away]);
-        RunTo(cluster, cluster[1].Store.CommittedHeight.Number + 40);
-        Assert.True(CertifiedHeight(cluster[Away]) > before);
-        Agree(cluster);
+        Cluster.Kill(0);
+        var before = CertifiedHeight(Away);
+        RunTo(StoreOf(1).CommittedHeight.Number + 40, AllBut(0));
+        Assert.True(CertifiedHeight(Away) > before);
+        Cluster.AdvanceUntilSameState();
     }
 
     [Fact]
     public void A_replica_whose_missing_blocks_are_not_pruned_catches_up_without_a_snapshot()
     {
-        var cluster = Started(0, 1, 2, 3);
-        RunTo(cluster, height: 40);
-        cluster.CutOff(Away);
-        RunTo(cluster, height: 52);
-        cluster.Delivered.Clear();
-        cluster.Reconnect(Away);
-        ComesBack(cluster);
-        Assert.DoesNotContain((Manifests.SnapshotResponse, Away), cluster.Delivered);
+        RunTo(height: 40, Cluster.Replicas);
+        Silence(Away);
+        RunTo(height: 52, AllBut(Away));
+        Delivered.Clear();
+        Cluster.Heal();
+        ComesBack();
+        Assert.DoesNotContain(Delivered, message => message is { Kind: ReplicaMessageKind.Snapshot, To: Away });
     }
 
     [Theory]
     [CombinatorialLies]
     public void A_liar_does_not_keep_a_replica_from_coming_back(Lie lie, int liars)
     {
-        var cluster = Started(0, 1, 2);
-        RunTo(cluster, Forgetting);
+        PruneWithoutAway();
         // The liars are the first peers that get a request to which the lie applies.
         var lying = new HashSet<int>();
-        cluster.Forges = (from, to, message) =>
-            to == Away && Forged(lie, message) is { } forged && (lying.Contains(from) || (lying.Count < liars && lying.Add(from))) ? forged : null;
-        cluster.Start(Away);
-        ComesBack(cluster);
+        var decoder = new WireDecoder(Cluster.World.Genesis.Committee, Cluster.World.Genesis.Limits);
+        Cluster.Links.Sending = message =>
+        {
+            if (message.To == Away && Forged(lie, decoder.Decode(message.Frame, out _)!) is { } forged
+                && (lying.Contains(message.From) || (lying.Count < liars && lying.Add(message.From))))
+            {
+                message.Forgery = forged;
+            }
+        };
+        Cluster.Restart(Away);
+        ComesBack();
         Assert.NotEmpty(lying);
         if (lie != Lie.Nothing)
-            Assert.True(cluster[Away].Counters.RefusedFor(Refusal.BadCertificate) > 0);
+            Assert.True(CountersOf(Away).RefusedFor(Refusal.BadCertificate) > 0);
     }
 
     [Theory]
@@ -115,17 +125,17 @@ public sealed class ComingBackTests : ActorTests
     [InlineData(2)]
     public void A_silent_peer_does_not_keep_a_replica_from_coming_back(int silent)
     {
-        var cluster = Started(0, 1, 2);
-        RunTo(cluster, Forgetting);
-        cluster.Delivers = (from, to, frame) =>
-            from >= silent || to != Away || frame.Manifest is not (Manifests.BlockResponse or Manifests.RangeResponse or Manifests.SnapshotResponse);
-        cluster.Start(Away);
-        ComesBack(cluster);
+        PruneWithoutAway();
+        Cluster.Drop(message => message.From < silent && message is { To: Away, Kind: ReplicaMessageKind.Blocks or ReplicaMessageKind.Snapshot });
+        Cluster.Restart(Away);
+        ComesBack();
     }
 
     /// <summary>The forged replacement of a message; null if the lie does not apply to it.</summary>
     private static OutboundFrame? Forged(Lie lie, PeerMessage message) => (lie, message) switch
     {
+        // Request 1 only reminds the peers to keep their snapshot, and the replica ignores its responses.
+        (_, SnapshotResponse { Request: 1 }) => null,
         (Lie.Chunk, SnapshotResponse { Total: 0, Piece.IsEmpty: false } piece) => WireEncoder.Encode(piece with { Piece = Turned(piece.Piece) }),
         (Lie.Manifest, SnapshotResponse { Total: > 0 } piece) => WireEncoder.Encode(piece with { Piece = Turned(piece.Piece) }),
         (Lie.EndlessManifest, SnapshotResponse piece) when piece.Total > 0 || piece.Piece.IsEmpty => WireEncoder.Encode(piece with { Piece = new byte[1024], Total = int.MaxValue }),
@@ -144,39 +154,37 @@ public sealed class ComingBackTests : ActorTests
         return turned;
     }
 
-    private ReplicaActors Started(params int[] replicas) => new(this, TestValidators.Checkpointing, replicas);
-
-    /// <summary>Lets clients write until a height is committed: a hundred keys of 500 bytes in all, so that a snapshot has some fifty pieces.</summary>
-    private void RunTo(ReplicaActors cluster, long height)
+    private void PruneWithoutAway()
     {
-        while (cluster.Live.Min(replica => replica.Store.CommittedHeight.Number) < height)
+        Cluster.Kill(Away, loseDisk: true);
+        RunTo(Forgetting, AllBut(Away));
+        Assert.All(AllBut(Away), replica => Assert.True(StoreOf(replica).OldestHeight > new Height(1)));
+    }
+
+    /// <summary>Writes values of 500 bytes, so that a snapshot has many pieces, until these replicas have committed a height.</summary>
+    private void RunTo(long height, IEnumerable<int> replicas)
+    {
+        while (replicas.Min(replica => StoreOf(replica).CommittedHeight.Number) < height)
         {
-            var command = KeyValueCommand.Put([(byte)(_commands % 100)], new byte[500]);
-            cluster.Submit(cluster.Live.First().Index, TestValidators.Segment(7, ++_commands, command));
-            var done = _commands;
-            cluster.RunUntil(() => cluster.Live.All(replica => replica.Executed.Count > 0 && replica.Executed[^1].FirstSequence == done));
+            Assert.True(_commands < 1000, $"height {height} is not reached");
+            Cluster.Submit(KeyValueCommand.Put([(byte)(_commands++ % 100)], new byte[500]), gateway: 1).WaitForResponse();
+            // Incremental snapshots are also paced by time.
+            Cluster.Advance(Ms(400));
         }
     }
 
-    /// <summary>Checks that the returning replica takes part again: every replica reports the result of one more command.</summary>
-    private void ComesBack(ReplicaActors cluster)
+    /// <summary>Checks that the returning replica catches up, and then executes one more command.</summary>
+    private void ComesBack()
     {
-        // The replica learns from the next proposal that it is behind.
-        cluster.Submit(1, TestValidators.Segment(7, ++_commands, KeyValueCommand.Put("last"u8, [1])));
-        cluster.RunUntil(() => cluster[1].Executed[^1].FirstSequence == _commands);
-        cluster.RunUntil(() => cluster[Away].Store.CommittedHeight.Number + 3 >= cluster[1].Store.CommittedHeight.Number);
-        RunTo(cluster, cluster[1].Store.CommittedHeight.Number + 1);
-        Agree(cluster);
+        Cluster.AdvanceUntilSameState();
+        Increment(1);
+        AssertExecuted(Cluster.Replicas);
     }
 
-    private static void Agree(ReplicaActors cluster)
-    {
-        var live = cluster.Live.ToList();
-        Assert.Single(live.Select(replica => cluster.StateOf(replica.Index).Digest).Distinct());
-    }
+    private IReadOnlyList<StoredSnapshot> SnapshotsOf(int replica) => Cluster.Find(replica).Node.Drive.Snapshots.All;
 
-    private static Height CertifiedHeight(ReplicaActors.One replica) =>
-        replica.Store.Snapshots.All.Where(snapshot => snapshot.Certificate is not null).Max(snapshot => snapshot.Height);
+    private Height CertifiedHeight(int replica) =>
+        SnapshotsOf(replica).Where(snapshot => snapshot.Certificate is not null).Max(snapshot => snapshot.Height);
 
     /// <summary>Each lie, told by one replica and by all but one.</summary>
     private sealed class CombinatorialLiesAttribute : Xunit.Sdk.DataAttribute

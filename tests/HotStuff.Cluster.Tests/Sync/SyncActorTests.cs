@@ -86,7 +86,7 @@ public sealed class SyncActorTests : ActorTests
         actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 5, blocks[^1].Id, Height.Genesis, int.MaxValue));
         var response = Sent<BlockResponse>(_peers[1]);
         Assert.True(response.More);
-        Assert.InRange(response.Blocks.Sum(block => block.Value.Encoded.Length), 1, WireLimits.MaxBlocksBytes(Samples.Limits));
+        Assert.InRange(response.Blocks.Sum(block => block.Value.Encoded.Length), 1, WireLimits.MaxBlocksBytes(TestValidators.Limits));
     }
 
     [Fact]
@@ -279,7 +279,7 @@ public sealed class SyncActorTests : ActorTests
             TestValidators.Four.Genesis.ChainId,
             _store,
             new MessageVerifier(TestValidators.Four.Genesis),
-            Samples.Limits,
+            TestValidators.Limits,
             new SyncSettings(maxResponseBytes, Timeout, maxBlocks),
             _peers[0],
             _counters)));

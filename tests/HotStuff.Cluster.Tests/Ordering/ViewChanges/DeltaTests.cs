@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Tests;
+namespace HotStuff.Cluster.Tests.ViewChanges;
 
 /// <summary>When the leader of a view that began with a timeout certificate proposes: in hotstuff2 it gives higher certificates time to arrive.</summary>
 public sealed class DeltaTests : ActorTests

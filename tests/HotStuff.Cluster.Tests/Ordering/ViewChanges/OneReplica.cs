@@ -22,11 +22,11 @@ internal sealed class OneReplica
 
     public OneReplica(
         TestKitBase kit, TestValidators validators, string protocol, int self,
-        PacemakerSettings? settings = null, IReplicaStore? store = null)
+        ReplicaOptions? options = null, IReplicaStore? store = null)
     {
         var genesis = validators.Genesis;
         Says = new Statements(validators, protocol);
-        Replica = validators.CreateReplica(self, options: new ReplicaOptions { Pacemaker = settings ?? Settings }, protocol: protocol);
+        Replica = validators.CreateReplica(self, options: options ?? new ReplicaOptions { Pacemaker = Settings });
         _decoder = new WireDecoder(genesis.Committee, genesis.Limits);
         _peers = genesis.Committee.Members.Select(peer => peer.Index).Where(peer => peer != self).ToDictionary(peer => peer, _ => kit.CreateTestProbe());
         var others = kit.CreateTestProbe();

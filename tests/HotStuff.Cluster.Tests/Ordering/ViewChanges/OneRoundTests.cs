@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Tests;
+namespace HotStuff.Cluster.Tests.ViewChanges;
 
 /// <summary>Specifics of the one-round protocol: votes go to all replicas, and a view after a timeout starts with statuses.</summary>
 public sealed class OneRoundTests : ActorTests
@@ -105,5 +105,27 @@ public sealed class OneRoundTests : ActorTests
 
         Assert.Equal(new View(2), replica.View);
         Assert.Equal(1, replica.Counters.RefusedFor(Refusal.ConflictsWithLock));
+    }
+
+    [Fact]
+    public void A_Byzantine_leader_that_extends_its_own_blocks_from_the_future_does_not_grow_the_tree_beyond_its_bound()
+    {
+        const int Bound = 16;
+        var validators = TestValidators.ThatBear(1, Fast);
+        var replica = new OneReplica(this, validators, Fast, self: 0, new ReplicaOptions { UncommittedBlocks = Bound });
+        var tomorrow = DateTimeOffset.UtcNow.AddDays(1);
+        var last = replica.Says.Propose(validators.CreateBlock(view: 1, height: 1, replica.Says.GenesisQc, [], tomorrow));
+        replica.Receive(last);
+
+        // All other views time out. In each of its turns, replica 1 alone claims to have voted for its previous block.
+        for (var (view, height) = (5, 2); height <= 2 * Bound; view += 4, height++)
+        {
+            SignedStatus[] statuses = [.. new[] { 1, 2, 3 }.Select(signer => replica.Says.Status(signer, view, signer == 1 ? last : null).Signed)];
+            var justify = new StatusCertificate(new View(view), [.. statuses]).Justify(last.Block);
+            last = replica.Says.Propose(validators.CreateBlock(view, height, justify, [], tomorrow), replica.Says.GiveUp(view - 1));
+            replica.Receive(last);
+        }
+
+        Assert.Equal(Bound, replica.Replica.Status.UncommittedBlocks);
     }
 }

@@ -17,8 +17,8 @@ internal sealed class Statements(TestValidators validators, string protocol)
     private IEnumerable<int> Quorum => Enumerable.Range(0, validators.Genesis.Committee.Quorum);
 
     /// <summary>An empty block of a view's leader.</summary>
-    public Block Child(long view, QuorumCertificate? justify = null, long height = 1) => Block.Create(
-        Chain, Epoch.Genesis, new View(view), new Height(height), LeaderOf(view), justify ?? GenesisQc, []);
+    public Block Child(long view, QuorumCertificate? justify = null, long height = 1) =>
+        validators.CreateBlock(view, height, justify ?? GenesisQc, []);
 
     /// <summary>The proposal of a block; with <paramref name="entry"/>, unless its justify opens the view.</summary>
     public Proposal Propose(Block block, TimeoutCertificate? entry = null) => new(
@@ -60,8 +60,6 @@ internal sealed class Statements(TestValidators validators, string protocol)
             GiveUp(view - 1),
             new SignedComplaint(complaint.Statement, complaint.Share));
     }
-
-    private ReplicaId LeaderOf(long view) => new RoundRobin(validators.Genesis.Committee).LeaderOf(new View(view));
 
     private Vote LastVote(int signer, Block block) => Vote(signer, block, Rules.Phases[^1]);
 }
