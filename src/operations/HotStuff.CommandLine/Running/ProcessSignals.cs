@@ -14,10 +14,10 @@ internal static partial class ProcessSignals
 
     public static void Terminate(Process process)
     {
-        if (OperatingSystem.IsWindows())
-            process.Kill();
-        else
+        if (!OperatingSystem.IsWindows())
             _ = Kill(process.Id, SigTerm);
+        else if (!WindowsStopEvent.TrySignal(process.Id))
+            process.Kill();
     }
 
     /// <summary>Starts a new session, so that the terminal's hangup and Ctrl-C no longer reach this process.</summary>
