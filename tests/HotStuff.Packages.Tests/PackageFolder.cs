@@ -76,6 +76,11 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
         return [.. archive.Entries.Select(entry => entry.FullName)];
     }
 
+    /// <summary>The version range of each package that a package requires.</summary>
+    public IReadOnlyDictionary<string, string> DependenciesOf(string package) => XDocument.Parse(Read(package, $"{package}.nuspec"))
+        .Descendants().Where(element => element.Name.LocalName == "dependency")
+        .ToDictionary(element => element.Attribute("id")!.Value, element => element.Attribute("version")!.Value, StringComparer.Ordinal);
+
     /// <summary>Asserts that a package has its metadata, and returns its description.</summary>
     public string DescriptionOf(string package)
     {

@@ -5,7 +5,6 @@ using System.Xml.Linq;
 namespace HotStuff.Packages.Tests;
 
 /// <summary>The packages, as users get them.</summary>
-[Trait("Run", "long")]
 public sealed partial class PackageTests(AllPackages folder) : IClassFixture<AllPackages>
 {
     [Fact]
@@ -43,6 +42,35 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
 
         Assert.Contains("tools/net10.0/any/hotstuff.dll", files);
         Assert.Equal(libraries.Order(StringComparer.Ordinal), native.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Our_packages_require_exactly_their_own_version_of_each_other()
+    {
+        var own = folder.Packages.SelectMany(folder.DependenciesOf).Where(dependency => folder.Packages.Contains(dependency.Key));
+
+        Assert.Equal([$"[{folder.Version}]"], own.Select(dependency => dependency.Value).Distinct());
+    }
+
+    [Fact]
+    public void A_library_does_not_raise_the_versions_of_its_indirect_dependencies() => Assert.Equal(
+        ["Akka.Coordination", "Akka.Persistence.Hosting", "Akka.Persistence.Query", "HotStuff.Client"],
+        folder.DependenciesOf("HotStuff.Persistence").Keys.Order(StringComparer.Ordinal));
+
+    [Theory]
+    [InlineData("console")]
+    [InlineData("webapi")]
+    [InlineData("worker")]
+    public async Task The_libraries_can_be_added_to_a_new_project_of_the_SDK(string template)
+    {
+        var shell = folder.Shell();
+        await shell.RunAsync("dotnet", "new", template, "-o", template, "--no-restore", "--no-update-check");
+
+        foreach (var package in (string[])["HotStuff.Hosting", "HotStuff.Persistence"])
+            await shell.RunAsync("dotnet", "add", template, "package", package, "--version", folder.Version, "--no-restore");
+
+        // NuGet reports downgrades and version conflicts as NU16xx, and MSBuild reports conflicts of assemblies as MSB3277.
+        Assert.DoesNotMatch("NU160[58]|MSB3277", await shell.RunAsync("dotnet", "build", template));
     }
 
     [Fact]
