@@ -1,2 +1,0 @@
-// Two classes pack from the same output folders.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
