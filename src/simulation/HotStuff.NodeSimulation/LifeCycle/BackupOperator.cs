@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Offline;
 
 namespace HotStuff.NodeSimulation;
