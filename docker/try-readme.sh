@@ -7,7 +7,7 @@ export COMPOSE_PROJECT_NAME=hotstuff-readme
 compose() { docker compose -f docker/docker-compose.yml "$@"; }
 check() { if "${@:2}"; then echo "holds: $1"; else echo "FAILS: $1"; exit 1; fi; }
 # All values that pbm printed for a field, in order.
-values() { awk -v field="$1" '$1 == field || $1 == field ":" { printf "%s ", $2 } END { print "" }' "$output"; }
+values() { awk -v field="$1" '$1 == field { printf "%s ", $2 } END { print "" }' "$output"; }
 
 output=$(mktemp)
 trap 'rm -f "$output"; compose down -v' EXIT
@@ -18,11 +18,12 @@ tr -d '\r' < README.md |
   bash -ev | tee "$output"
 
 read -r old_view new_view < <(values view)
-read -r old_leader new_leader < <(values leader)
+read -r old_leader _ < <(values leader)
+read -r old_timeouts new_timeouts < <(values timeouts)
 read -r old_height new_height < <(awk '/^committed height/ { printf "%s ", $3 } END { print "" }' "$output")
 check "two seeds and four replicas were up" [ "$(grep -c '| up | reachable' "$output")" -eq 6 ]
 check "only the leader was killed" [ "$(compose ps --services --status exited | grep replica)" = "replica-${old_leader#r}" ]
 check "the view is later" [ "$new_view" -gt "$old_view" ]
-check "another replica leads" [ "$new_leader" != "$old_leader" ]
+check "a quorum timed out" [ "$new_timeouts" -gt "$old_timeouts" ]
 check "the others committed a block" [ "$new_height" -gt "$old_height" ]
-check "the killed replica becomes ready again" compose up --wait
+check "the killed replica becomes ready again" compose up --wait --no-recreate
