@@ -112,6 +112,28 @@ public sealed class RareSituationTests
         Assert.All(repeated, steps => Assert.True(steps.Aggregate((sum, step) => sum with { By = sum.By + step.By }).IsTolerated));
     }
 
+    [Theory]
+    [InlineData("basic", 8076)] // Honest and hostile sessions share blocks of four commands.
+    [InlineData("chained", 7762)] // The first gateway is Byzantine, and the views pass before the client's retry reaches an honest one.
+    public void A_command_is_committed_although_a_flood_makes_more_views_pass_than_the_usual_deadline(string protocol, ulong seed) =>
+        AssertFloodHolds(protocol, seed, (result, _) => result.Counters.MostViewsToExecute > Liveness.ExecuteWithin(4));
+
+    [Fact]
+    public void The_states_agree_although_the_backlog_of_a_flood_outlasts_the_run() =>
+        AssertFloodHolds("basic", seed: 6741, (_, cluster) => cluster.Replicas.Any(replica => replica is { IsUp: true, Status.PendingCommands: > 0 }));
+
+    /// <summary>A flood takes too long to search for a seed in every test run, so the test fails when its seed loses the situation.</summary>
+    private static void AssertFloodHolds(string protocol, ulong seed, Func<WorldResult, SimulatedCluster, bool> hasOccurred)
+    {
+        SimulatedCluster cluster = null!;
+        var result = World.Run(Planner.Draw(seed, new WorldSpec { Protocol = protocol }), started => cluster = started, out _);
+
+        Assert.Null(result.Violation);
+        Assert.True(
+            result.Plan.Faults.OfType<Fault.HostileClient>().Any(client => client.Tactics.Contains(ClientTactic.Flood)) && hasOccurred(result, cluster),
+            $"seed {seed} no longer has the situation: search for one that has it");
+    }
+
     private static WorldSpec Calm(string protocol, int replicas) => new() { Protocol = protocol, Replicas = replicas, Faults = [] };
 
     private static IEnumerable<Fault> Byzantine(WorldPlan plan, string behaviour, int count) =>

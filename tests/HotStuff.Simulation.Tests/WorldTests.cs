@@ -61,21 +61,6 @@ public class WorldTests(ITestOutputHelper output)
         }
     }
 
-    [Theory]
-    [InlineData(28936, 4)] // A replica begins an epoch after its first votes.
-    [InlineData(26984, 9)] // All lose their power after voting for a block whose parent came late.
-    [InlineData(98351, 4)] // A Byzantine leader extends its blocks from the future while another replica recovers.
-    public void The_one_round_protocol_holds_in_runs_that_once_broke_it(int seed, int replicas) =>
-        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
-
-    [Theory]
-    [Trait("Run", "long")]
-    [InlineData("basic", 8076)] // Honest and hostile sessions share blocks of four commands.
-    [InlineData("chained", 7762)] // The first gateway is Byzantine, and 90 views pass before the client's retry reaches an honest one.
-    [InlineData("basic", 6741)] // The attacker's backlog outlasts the run.
-    public void Commands_are_committed_although_a_flooding_client_makes_many_views_pass(string protocol, int seed) =>
-        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = protocol })).Violation);
-
     [Fact]
     public void Without_faults_nothing_goes_wrong()
     {

@@ -33,11 +33,32 @@ public class LaggardTests
     }
 
     /// <summary>
-    /// A certificate on an abandoned block can cause a commit that no replica's highest certificate shows. In this run a leader that
+    /// A certificate on an abandoned block can cause a commit that no replica's highest certificate shows. In these runs a leader that
     /// proposes to only some replicas leaves one behind, which stays behind unless the others, who know of the commit, run their timers.
     /// </summary>
     [Fact]
-    public void A_complaint_wakes_idle_replicas_that_know_a_hidden_commit() => new ByzantineRun("selective", "chained", 4, seed: 61).Run();
+    public void A_complaint_wakes_idle_replicas_that_know_a_hidden_commit()
+    {
+        for (var (seed, woken) = (1, 0); woken < 3; seed++)
+        {
+            Assert.True(seed <= 300, $"complaints have woken only {woken} replicas");
+            var run = new ByzantineRun("selective", "chained", 4, seed);
+            var before = new Dictionary<ReplicaId, ProtocolStatus>();
+            run.Cluster.Observe += (replica, happened, effects) =>
+            {
+                // The complaint has brought no command, view or certificate that would start the timer anyway.
+                if (replica.Behaviour is null && happened is ReplicaEvent.ComplaintReceived
+                    && before.GetValueOrDefault(replica.Id) == replica.Status with { IsIdle = true }
+                    && effects.Any(effect => effect is Effect.StartTimer { Timer.Kind: TimerKind.View }))
+                {
+                    woken++;
+                }
+
+                before[replica.Id] = replica.Status;
+            };
+            run.Run();
+        }
+    }
 
     private QuorumCertificate Certificate(VoteStatement statement) => new(statement, Combined(SignedBytes.Vote(Chain, statement)));
 
