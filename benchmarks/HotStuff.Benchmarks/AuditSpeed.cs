@@ -53,7 +53,7 @@ internal static class AuditSpeed
     {
         await using var cluster = await TestCluster.CreateAsync<Sums>(new TestClusterOptions
         {
-            Limits = new ProtocolLimits(),
+            Chain = ChainOptions.Default,
             Configure = (replica, host) => host.Configuration["HotStuff:ArchiveDirectory"] = replica == 0 ? plan.Archives[0] : "",
         });
         File.Copy(cluster.GenesisFile, plan.GenesisFile);

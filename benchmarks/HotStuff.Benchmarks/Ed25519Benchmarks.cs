@@ -48,7 +48,7 @@ public class Ed25519Benchmarks
 
         public Signed(int replicas)
         {
-            var (genesis, keys) = KeyGenerator.Generate("benchmark", replicas);
+            var (genesis, keys) = KeyGenerator.Create("benchmark", replicas);
             var statement = new VoteStatement(Epoch.Genesis, new View(1), new BlockId(Digest.Of("block"u8)), Phase.Generic);
             Statement = SignedBytes.Vote(genesis.ChainId, statement);
             Signer = keys[0].CreateSigner();

@@ -22,7 +22,7 @@ public class HotPathBenchmarks
     [GlobalSetup]
     public void Setup()
     {
-        var (genesis, keys) = KeyGenerator.Generate("benchmark", 4);
+        var (genesis, keys) = KeyGenerator.Create("benchmark", 4);
         _genesis = genesis;
         var signers = keys.Select(key => key.CreateSigner()).ToList();
         var statement = new VoteStatement(Epoch.Genesis, new View(1), new BlockId(Digest.Of("block"u8)), Phase.Generic);

@@ -49,7 +49,7 @@ public class TlsBenchmarks
 
     private static async Task<(Stream Near, Stream Far)> EncryptAsync(Stream near, Stream far)
     {
-        var (genesis, keys) = KeyGenerator.Generate("tls", 2);
+        var (genesis, keys) = KeyGenerator.Create("tls", 2);
         var identities = new IdentityKeys(genesis);
         var (caller, replica) = (CertificateOf(0), CertificateOf(1));
         var accepting = ReplicaTls.AcceptAsync(far, replica.Current, Check(), default);

@@ -9,7 +9,7 @@ var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=
 // For a first try: the keys of a chain with one replica. "hotstuff keygen" makes those of more.
 if (builder.Environment.IsDevelopment() && !File.Exists("genesis.json"))
 {
-    var (genesis, keys) = KeyGenerator.Generate("development", replicas: 1, limits: new() { TypedFormat = 2 });
+    var (genesis, keys) = KeyGenerator.Create("development", replicas: 1);
     ReplicaKeyFile.Save("replica.key", keys[0]);
     genesis.Save("genesis.json");
 }

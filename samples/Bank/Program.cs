@@ -1,6 +1,5 @@
 using Bank;
 using HotStuff.Client;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 const int Replicas = 4;
@@ -22,8 +21,8 @@ var replicas = new ReplicaHost[Replicas];
 try
 {
     // Snapshots are taken often, so that the replica that loses its disk fetches one.
-    var limits = new ProtocolLimits { SnapshotBlocks = 50 };
-    var (genesis, keys) = KeyGenerator.Generate("bank", Replicas, ports.Local, limits);
+    var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 50 } };
+    var (genesis, keys) = KeyGenerator.Create("bank", Replicas, chain, ports.Local);
     genesis.Save(Path.Combine(directory, "genesis.json"));
     for (var i = 0; i < Replicas; i++)
     {

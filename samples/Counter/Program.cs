@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 // For a first try: the keys of a chain with one replica. "hotstuff keygen" makes those of more.
 if (!File.Exists("genesis.json"))
 {
-    var (genesis, keys) = KeyGenerator.Generate("counter", replicas: 1, limits: new() { TypedFormat = 2 });
+    var (genesis, keys) = KeyGenerator.Create("counter", replicas: 1);
     ReplicaKeyFile.Save("replica.key", keys[0]);
     genesis.Save("genesis.json");
 }

@@ -12,16 +12,33 @@ namespace HotStuff.TestKit;
 /// <summary>Options for a <see cref="TestCluster"/>.</summary>
 public sealed record TestClusterOptions
 {
+    private readonly ProtocolLimits? _limits;
+    private readonly int? _typedFormat;
+
     /// <summary>The number of replicas, 1 to 12.</summary>
     public int Replicas { get; init; } = 4;
 
     /// <summary>
-    /// The chain's limits. By default a snapshot is taken every 100 blocks, so that a replica with an empty disk fetches one.
+    /// The kind of chain. Set it to <see cref="ChainOptions.Default"/> to test the chain that <c>hotstuff keygen</c> creates. Null
+    /// selects an older kind, on which existing tests rely: <c>chained</c>, with block version 2 and full snapshots.
     /// </summary>
-    public ProtocolLimits Limits { get; init; } = new() { SnapshotBlocks = 100 };
+    public ChainOptions? Chain { get; init; }
 
-    /// <summary>The chain's <see cref="ProtocolLimits.TypedFormat"/>, by default the latest. It overrides that of the limits.</summary>
-    public int TypedFormat { get; init; } = ProtocolLimits.LatestTypedFormat;
+    /// <summary>
+    /// The chain's limits, by default those of <see cref="Chain"/>. Without that, a snapshot is taken every 100 blocks, so that a
+    /// replica with an empty disk fetches one.
+    /// </summary>
+    public ProtocolLimits Limits { get => _limits ?? Chain?.Limits ?? new() { SnapshotBlocks = 100 }; init => _limits = value; }
+
+    /// <summary>
+    /// The chain's <see cref="ProtocolLimits.TypedFormat"/>, which overrides that of the limits. Without a <see cref="Chain"/>, the
+    /// default is the latest.
+    /// </summary>
+    public int TypedFormat
+    {
+        get => _typedFormat ?? (Chain is null ? ProtocolLimits.LatestTypedFormat : Limits.TypedFormat);
+        init => _typedFormat = value;
+    }
 
     /// <summary>
     /// The names of the chain's <see cref="TestAuthorities"/>, for <see cref="TestCluster.As"/>. By default there are none, and clients
@@ -68,7 +85,9 @@ public sealed class TestCluster : IAsyncDisposable
             TypedFormat = options.TypedFormat,
             Authorities = owners.Count == 0 ? null : new ClientAuthorities([.. owners, TestAuthorities.OwnerOf(OwnAuthority)]),
         };
-        (_genesis, var keys) = KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
+        (_genesis, var keys) = options.Chain is { } chain
+            ? KeyGenerator.Create("test", options.Replicas, chain with { Limits = limits }, _ports.AddressOf)
+            : KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
         _genesis.Save(GenesisFile);
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);

@@ -72,9 +72,18 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
     private async Task<Genesis> StartAsync(NodeSettings replica, Genesis model, CancellationToken cancellation)
     {
         var ports = FreePorts(5 * Replicas).Chunk(5).Select(five => new ReplicaPorts(five[0], five[1], five[2], five[3], five[4])).ToList();
+        // The real chain's formats, old or new, select the code that runs. Its sizes and authorities could reject these commands, and
+        // incremental snapshots would open a database for each replica.
+        var limits = ChainOptions.Default.Limits with
+        {
+            BatchDigests = model.Limits.BatchDigests,
+            TypedFormat = model.Limits.TypedFormat,
+            PagedCheckpoints = false,
+        };
         var (genesis, keys) = KeyGenerator.Generate(
             "warm-up", Replicas, model.Limits.SignedCommands, index => new ReplicaAddress("127.0.0.1", ports[index]),
-            new() { BatchDigests = model.Limits.BatchDigests }, model.Protocol, model.Leaders, model.Signatures);
+            limits, model.Protocol, model.Leaders, model.Signatures);
+
         // Starting from the defaults ensures that the real replica's paths, addresses and signer are not used.
         var defaults = NodeSettings.From(NodeConfiguration.Reference);
         var settings = defaults with

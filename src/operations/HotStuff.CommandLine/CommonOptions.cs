@@ -1,5 +1,4 @@
 using System.CommandLine;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -14,10 +13,6 @@ internal static class CommonOptions
     public static Option<string?> Genesis(string description) => NewOption.OptionalText("--genesis", description, "FILE");
 
     public static Option<string?> Json() => NewOption.OptionalText("--json", "Writes the result as JSON to a file", "FILE");
-
-    /// <summary>The variant of a new chain. <c>fast</c> is not the default, because one hung replica slows it down tenfold.</summary>
-    public static Option<string> Protocol() =>
-        NewOption.Choice("--protocol", "The protocol variant", "hotstuff2", [.. ProtocolRules.Names]);
 
     public static void MakeDirectory(string option, string path)
     {
@@ -81,9 +76,6 @@ internal static class CommonOptions
             ? throw ProblemException.Usage($"{replicas.Name} is '{given}'; allowed: {allowed}")
             : given;
     }
-
-    public static string ElectionOf(ParseResult arguments, Option<string> leaders, string protocol) =>
-        arguments.IsGiven(leaders) ? arguments.GetRequiredValue(leaders) : LeaderElections.DefaultOf(protocol);
 
     public static Func<int, ReplicaAddress> AddressesOf(string? hosts, int? basePort, int replicas)
     {

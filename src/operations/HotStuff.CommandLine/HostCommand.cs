@@ -17,6 +17,16 @@ internal abstract class HostCommand : Command
             Options.Add(option);
     }
 
+    /// <summary>Adds options that the help lists under the heading of <paramref name="group"/>.</summary>
+    protected void Add(OptionGroup group, params IEnumerable<Option> options)
+    {
+        foreach (var option in options)
+        {
+            OptionGroups.Set(option, group);
+            Options.Add(option);
+        }
+    }
+
     /// <summary>Returns the exit code.</summary>
     protected abstract Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken);
 }

@@ -47,13 +47,13 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         }
     }
 
-    private static RootCommand Create(IEnumerable<CommandEntry> entries)
+    private static RootCommand Create(IReadOnlyList<CommandEntry> entries)
     {
         var root = new RootCommand("HotStuff.Akka: Byzantine fault tolerant state machine replication, with a built-in key-value store.");
         foreach (var entry in entries)
             root.Subcommands.Add(entry.Create());
         foreach (var option in root.Options.OfType<HelpOption>())
-            option.Action = new HelpWithExamples((HelpAction)option.Action!);
+            option.Action = new GroupedHelp(entries);
         return root;
     }
 
@@ -85,27 +85,6 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     {
         Console.Error.WriteLine($"hotstuff: {Printable.Of(line.ReplaceLineEndings(" "))}");
         return exitCode;
-    }
-}
-
-/// <summary>The usual help, and the command's examples after it.</summary>
-internal sealed class HelpWithExamples(HelpAction help) : SynchronousCommandLineAction
-{
-    public override bool ClearsParseErrors => true;
-
-    public override int Invoke(ParseResult parseResult)
-    {
-        var result = help.Invoke(parseResult);
-        if (parseResult.CommandResult.Command is HostCommand { Examples.Count: > 0 } command)
-        {
-            var output = parseResult.InvocationConfiguration.Output;
-            output.WriteLine("Examples:");
-            foreach (var example in command.Examples)
-                output.WriteLine($"  {example}");
-            output.WriteLine();
-        }
-
-        return result;
     }
 }
 

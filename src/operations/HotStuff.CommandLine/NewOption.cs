@@ -64,7 +64,7 @@ internal static class NewOption
     public static Option<string> Choice(string name, string description, string defaultValue, params string[] allowed) => new(name)
     {
         Description = $"{description}: {string.Join(", ", allowed)}",
-        HelpName = string.Join('|', allowed),
+        HelpName = "NAME",
         DefaultValueFactory = _ => defaultValue,
         CustomParser = result => ParseChoice(result, name, allowed),
     };
@@ -109,6 +109,10 @@ internal static class NewOption
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
     public static bool IsGiven(this ParseResult arguments, Option option) => arguments.GetResult(option) is { Implicit: false };
+
+    /// <summary>The value on the command line, ignoring the option's default. The command need not have the option.</summary>
+    public static T? GivenValue<T>(this ParseResult arguments, Option<T> option) =>
+        arguments.IsGiven(option) ? arguments.GetValue(option) : default;
 
     /// <summary>Rejects paths that the shell did not expand, such as <c>--data=~/data</c>.</summary>
     private static Option<T> Checked<T>(Option<T> option)

@@ -13,33 +13,33 @@ internal static class OperatingCommands
 
     public static IReadOnlyList<CommandEntry> Of(INodeExtension? extension = null) =>
     [
-        new("node", () => new NodeCommand(extension)),
-        new("signer", () => new SignerCommand()),
-        new("seed", () => new SeedCommand()),
-        new("settings", () => new SettingsCommand()),
-        new("keygen", () => new KeygenCommand()),
-        new("member", () => new MemberCommand()),
-        new("provision", () => new ProvisionCommand()),
-        new("certificate", () => new CertificateCommand()),
-        new("kv", () => new KvCommand()),
-        new("verify", () => new VerifyCommand()),
-        new("status", () => new StatusCommand()),
-        new("evidence", () => new EvidenceCommand()),
-        new("epoch", () => new EpochCommand()),
-        new("rehearse", () => new RehearseCommand()),
-        new("backup", () => new BackupCommand()),
-        new("restore", () => new RestoreCommand()),
-        new("audit", () => new AuditCommand()),
-        new("inspect", () => new InspectCommand()),
-        new("client-key", () => new ClientKeyCommand()),
-        new("grant", () => new GrantCommand()),
-        new("revoke", () => new RevokeCommand()),
-        new("pbm", () => new PbmCommand()),
+        new("kv", CommandGroup.Try, "Reads and writes the key-value store", () => new KvCommand()),
+        new("keygen", CommandGroup.SetUp, "Creates a genesis file and the replicas' keys", () => new KeygenCommand()),
+        new("member", CommandGroup.SetUp, "Founds or joins a chain that has several owners", () => new MemberCommand()),
+        new("provision", CommandGroup.SetUp, "Creates deployment files for systemd or Kubernetes", () => new ProvisionCommand()),
+        new("certificate", CommandGroup.SetUp, "Issues a TLS certificate", () => new CertificateCommand()),
+        new("node", CommandGroup.Run, "Runs a replica", () => new NodeCommand(extension)),
+        new("seed", CommandGroup.Run, "Runs a seed node of the management cluster", () => new SeedCommand()),
+        new("signer", CommandGroup.Run, "Holds a replica's keys in a separate process", () => new SignerCommand()),
+        new("settings", CommandGroup.Run, "Lists the node's settings", () => new SettingsCommand()),
+        new("status", CommandGroup.Operate, "Shows the view, leader and height of all replicas", () => new StatusCommand()),
+        new("pbm", CommandGroup.Operate, "Sends operator commands to a node", () => new PbmCommand()),
+        new("epoch", CommandGroup.Operate, "Changes the replicas, keys or rules of a running chain", () => new EpochCommand()),
+        new("rehearse", CommandGroup.Operate, "Tests an upgrade by replaying stored blocks", () => new RehearseCommand()),
+        new("backup", CommandGroup.Operate, "Writes a certified backup", () => new BackupCommand()),
+        new("restore", CommandGroup.Operate, "Fills a data directory from a backup", () => new RestoreCommand()),
+        new("client-key", CommandGroup.Access, "Generates a key for a client or an authority", () => new ClientKeyCommand()),
+        new("grant", CommandGroup.Access, "Grants rights to a client", () => new GrantCommand()),
+        new("revoke", CommandGroup.Access, "Revokes a client's rights", () => new RevokeCommand()),
+        new("verify", CommandGroup.Verify, "Verifies a receipt or a proof of a value", () => new VerifyCommand()),
+        new("audit", CommandGroup.Verify, "Verifies an archive of blocks", () => new AuditCommand()),
+        new("evidence", CommandGroup.Verify, "Shows which replicas signed conflicting messages", () => new EvidenceCommand()),
+        new("inspect", CommandGroup.Verify, "Lists or exports the contents of a backup", () => new InspectCommand()),
     ];
 }
 
 /// <summary>A lazily created command, so that its libraries load only for that command or for help.</summary>
-internal sealed record CommandEntry(string Name, Func<Command> Create);
+internal sealed record CommandEntry(string Name, CommandGroup Group, string Summary, Func<Command> Create);
 
 /// <summary>Hidden <c>hotstuff node</c> options that alter the replica for testing.</summary>
 internal interface INodeExtension

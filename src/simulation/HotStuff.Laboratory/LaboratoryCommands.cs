@@ -5,14 +5,14 @@ internal static class LaboratoryCommands
 {
     public static IReadOnlyList<CommandEntry> All { get; } =
     [
-        new("demo", () => new DemoCommand()),
-        new("up", () => new UpCommand()),
-        new("down", () => new DownCommand()),
-        new("bench", () => new BenchCommand()),
-        new("load", () => new LoadCommand()),
-        new("experiment", () => new ExperimentCommand()),
-        new("simulate", () => new SimulateCommand()),
-        new("replay", () => new ReplayCommand()),
-        new("chaos", () => new ChaosCommand()),
+        new("demo", CommandGroup.Try, "Runs a cluster, kills its leader and checks the result", () => new DemoCommand()),
+        new("up", CommandGroup.Try, "Starts a local cluster in the background", () => new UpCommand()),
+        new("down", CommandGroup.Try, "Stops a local cluster", () => new DownCommand()),
+        new("bench", CommandGroup.Test, "Measures throughput and latency", () => new BenchCommand()),
+        new("load", CommandGroup.Test, "Runs a client process for bench", () => new LoadCommand()),
+        new("experiment", CommandGroup.Test, "Runs a series of benchmarks and draws charts", () => new ExperimentCommand()),
+        new("simulate", CommandGroup.Test, "Simulates clusters with seeded faults", () => new SimulateCommand()),
+        new("replay", CommandGroup.Test, "Checks recorded protocol steps against the proven model", () => new ReplayCommand()),
+        new("chaos", CommandGroup.Test, "Kills, freezes and damages replicas under load", () => new ChaosCommand()),
     ];
 }

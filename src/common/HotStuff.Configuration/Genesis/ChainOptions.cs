@@ -9,6 +9,7 @@ public sealed record ChainOptions
     public static ChainOptions Default { get; } = new();
 
     /// <summary>The protocol variant, one of <see cref="ProtocolRules.Names"/>.</summary>
+    /// <remarks><c>fast</c> is not the default, because one hung replica slows it down tenfold.</remarks>
     public string Protocol { get; init; } = "hotstuff2";
 
     /// <summary>The leader election, one of <see cref="LeaderElections.Names"/>; null for the default of <see cref="Protocol"/>.</summary>

@@ -8,15 +8,9 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff keygen</c>: creates a new chain's genesis file and replica keys.</summary>
 internal sealed class KeygenCommand : HostCommand
 {
-    private static readonly ProtocolLimits DefaultLimits = new();
-
     private readonly Option<string> _chain = NewOption.Text("--chain", "The chain's name", "hotstuff", "NAME");
     private readonly Option<int> _replicas = NewOption.Integer("--replicas", "The number of replicas", 4, 1, Committee.MaxSize);
-    private readonly Option<string> _signatures = NewOption.Choice(
-        "--signatures", "The signature scheme", "ed25519", [.. SignatureSuites.Names]);
-    private readonly Option<string> _protocol = CommonOptions.Protocol();
-    private readonly Option<string> _leaders = NewOption.Choice(
-        "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
+    private readonly NewChainOptions _terms = new();
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts",
@@ -25,31 +19,6 @@ internal sealed class KeygenCommand : HostCommand
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
-    private readonly Option<int> _batch = NewOption.Integer(
-        "--batch", "The maximum number of commands per block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
-    private readonly Option<int> _blockBytes = NewOption.Bytes(
-        "--block-bytes", "The maximum payload size of a block, in bytes", DefaultLimits.MaxBlockBytes, 1024, 16 * 1024 * 1024);
-    private readonly Option<int> _commandBytes = NewOption.Bytes(
-        "--command-bytes", "The maximum size of a command, in bytes", DefaultLimits.MaxCommandBytes, 0, 16 * 1024 * 1024);
-    private readonly Option<int> _window = NewOption.Integer(
-        "--client-window", "The maximum number of commands in flight per client", DefaultLimits.ClientWindow, 1, 1_000_000);
-    private readonly Option<int> _sessions = NewOption.Integer(
-        "--sessions", "The maximum number of client sessions that replicas keep", DefaultLimits.MaxSessions, 1, 1_000_000);
-    private readonly Option<int> _snapshotBlocks = NewOption.Integer(
-        "--snapshot-blocks", "The number of blocks between snapshots", DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
-    private readonly Option<int> _snapshotBytes = NewOption.Bytes(
-        "--snapshot-bytes",
-        "Takes a snapshot after this many bytes of commands, if that comes before --snapshot-blocks",
-        DefaultLimits.SnapshotBytes,
-        64 * 1024,
-        1024 * 1024 * 1024);
-    private readonly Option<string?> _checkpoints = ChangedLimits.CheckpointsOption();
-    private readonly Option<int?> _typedFormat = ChangedLimits.TypedFormatOption();
-    private readonly Option<bool> _wide = ChangedLimits.WideOption();
-    private readonly Option<string?> _authorities = NewOption.OptionalText(
-        "--authorities",
-        "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
-        "KEY,KEY");
 
     private readonly Option<bool> _force = NewOption.Flag(
         "--force", "Overwrites an existing genesis file and keys; the chain that they belong to is lost");
@@ -81,13 +50,8 @@ internal sealed class KeygenCommand : HostCommand
     public KeygenCommand()
         : base("keygen", "Creates a new chain's genesis.json (public) and one private key file per replica (mode 0600).")
     {
-        foreach (var option in (Option[])[
-            _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,
-            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _typedFormat, _wide, _authorities, _force, _distributed, _replica,
-            _exchange, _without, _wait, _epoch, _key])
-        {
-            Options.Add(option);
-        }
+        Add([_chain, _replicas, _hosts, _basePort, _out, _force, _terms.Protocol, _terms.Leaders, _terms.Signatures, .. _terms.Limits.All]);
+        Add(OptionGroup.Ceremony, _distributed, _replica, _exchange, _without, _wait, _epoch, _key);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -114,15 +78,10 @@ internal sealed class KeygenCommand : HostCommand
 
     private int MakeAll(ParseResult arguments)
     {
-        var replicas = CommonOptions.ReplicasOf(arguments, _replicas, arguments.GetRequiredValue(_protocol));
-        var (genesis, keys) = KeyGenerator.Generate(
-            arguments.GetRequiredValue(_chain),
-            replicas,
-            CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas),
-            Limits(arguments, null) with { BatchDigests = true },
-            arguments.GetRequiredValue(_protocol),
-            CommonOptions.ElectionOf(arguments, _leaders, arguments.GetRequiredValue(_protocol)),
-            arguments.GetRequiredValue(_signatures));
+        var terms = _terms.Read(arguments);
+        var replicas = CommonOptions.ReplicasOf(arguments, _replicas, terms.Protocol);
+        var addresses = CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas);
+        var (genesis, keys) = KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addresses);
 
         var directory = arguments.GetRequiredValue(_out);
         CommonOptions.MakeDirectory(_out.Name, directory);
@@ -149,11 +108,11 @@ internal sealed class KeygenCommand : HostCommand
 
     private async Task<int> RunDistributedAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        if (arguments.IsGiven(_signatures) && arguments.GetValue(_signatures) != CeremonyTerms.Signatures)
+        if (arguments.IsGiven(_terms.Signatures) && arguments.GetValue(_terms.Signatures) != CeremonyTerms.Signatures)
             throw ProblemException.Usage(
-                $"--signatures is '{arguments.GetValue(_signatures)}'; "
+                $"--signatures is '{arguments.GetValue(_terms.Signatures)}'; "
                 + $"--distributed supports only {CeremonyTerms.Signatures}; with any scheme, hotstuff member needs no trusted party");
-        if (arguments.GetValue(_protocol) is { } protocol && ProtocolRules.ResilienceOf(protocol) == Consensus.Resilience.OneFifth)
+        if (arguments.GetValue(_terms.Protocol) is { } protocol && ProtocolRules.ResilienceOf(protocol) == Consensus.Resilience.OneFifth)
             throw ProblemException.Usage(
                 $"--protocol {protocol} cannot be combined with --distributed: "
                 + $"the ceremony generates keys for {CeremonyTerms.Signatures} signatures, which this protocol does not support");
@@ -183,11 +142,9 @@ internal sealed class KeygenCommand : HostCommand
 
     private DistributedEpochKeys EpochKeys(ParseResult arguments, string file, int? replica, string exchange, string directory)
     {
-        Option[] terms =
-        [
-            _chain, _replicas, _protocol, _leaders, _hosts, _basePort,
-            _batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities,
-        ];
+        // Released scripts may pass --typed-format, which has no effect here.
+        var limits = _terms.Limits.All.Except([_terms.Limits.TypedFormat]);
+        Option[] terms = [_chain, _replicas, _terms.Protocol, _terms.Leaders, _hosts, _basePort, .. limits];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");
         return new DistributedEpochKeys(
@@ -217,45 +174,15 @@ internal sealed class KeygenCommand : HostCommand
     }
 
     /// <summary>Omitted options fall back to <paramref name="agreed"/>, then to their defaults.</summary>
-    private CeremonyTerms Terms(ParseResult arguments, CeremonyTerms? agreed) => new(
-        Given(arguments, _chain, agreed?.Chain),
-        Given(arguments, _replicas, agreed?.Replicas),
-        Given(arguments, _protocol, agreed?.Protocol),
-        Given(arguments, _leaders, agreed?.Leaders ?? LeaderElections.DefaultOf(arguments.GetRequiredValue(_protocol))),
-        Limits(arguments, agreed?.Limits) with
-        {
-            SignedCommands = agreed?.Limits.SignedCommands ?? true,
-            BatchDigests = agreed?.Limits.BatchDigests ?? true,
-        });
-
-    private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed)
+    private CeremonyTerms Terms(ParseResult arguments, CeremonyTerms? agreed)
     {
-        var defaults = arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed;
-        return WithGiven(arguments, defaults) with
-        {
-            PagedCheckpoints = ChangedLimits.ArePaged(arguments, _checkpoints) ?? agreed?.PagedCheckpoints ?? true,
-            TypedFormat = arguments.GetValue(_typedFormat) ?? agreed?.TypedFormat ?? ProtocolLimits.LatestTypedFormat,
-        };
+        var terms = agreed is null
+            ? _terms.Read(arguments)
+            : _terms.Read(arguments, new ChainOptions { Protocol = agreed.Protocol, Leaders = agreed.Leaders, Limits = agreed.Limits });
+        var name = arguments.GivenValue(_chain) ?? agreed?.Chain ?? arguments.GetRequiredValue(_chain);
+        var replicas = agreed is null || arguments.IsGiven(_replicas) ? arguments.GetValue(_replicas) : agreed.Replicas;
+        return new CeremonyTerms(name, replicas, terms.Protocol, terms.Election, terms.Limits);
     }
-
-    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits? agreed) => DefaultLimits with
-    {
-        MaxResultBytes = agreed?.MaxResultBytes,
-        MaxBlockCommands = Given(arguments, _batch, agreed?.MaxBlockCommands),
-        MaxBlockBytes = Given(arguments, _blockBytes, agreed?.MaxBlockBytes),
-        MaxCommandBytes = Given(arguments, _commandBytes, agreed?.MaxCommandBytes),
-        ClientWindow = Given(arguments, _window, agreed?.ClientWindow),
-        MaxSessions = Given(arguments, _sessions, agreed?.MaxSessions),
-        SnapshotBlocks = Given(arguments, _snapshotBlocks, agreed?.SnapshotBlocks),
-        SnapshotBytes = Given(arguments, _snapshotBytes, agreed?.SnapshotBytes),
-        Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? agreed?.Authorities,
-    };
-
-    private static string Given(ParseResult arguments, Option<string> option, string? agreed) =>
-        arguments.IsGiven(option) || agreed is null ? arguments.GetRequiredValue(option) : agreed;
-
-    private static int Given(ParseResult arguments, Option<int> option, int? agreed) =>
-        arguments.IsGiven(option) || agreed is null ? arguments.GetValue(option) : agreed.Value;
 
     private void CheckUnchanged(CeremonyState state, CeremonyTerms terms, ParseResult arguments)
     {

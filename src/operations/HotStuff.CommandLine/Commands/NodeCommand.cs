@@ -34,7 +34,8 @@ internal sealed class NodeCommand : HostCommand
         "--archive", "Keeps all committed blocks in this directory, for hotstuff audit (hotstuff.archive-directory)", "DIR");
 
     private readonly Option<string?> _record = NewOption.OptionalText(
-        "--record", "Records the replica's protocol steps in a file, for hotstuff replay (hotstuff.record-file)", "FILE");
+        "--record", "Records the replica's protocol steps in a file, for hotstuff replay (hotstuff.record-file)", "FILE")
+        .In(OptionGroup.Advanced);
 
     private readonly Option<string?> _logFile = NewOption.OptionalText(
         "--log-file", "Writes the log to a file instead of the console (hotstuff.log-file.path)", "FILE");

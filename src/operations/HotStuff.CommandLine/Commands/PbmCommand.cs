@@ -29,13 +29,15 @@ internal sealed class PbmCommand : HostCommand
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes results as JSON");
     private readonly Option<string?> _tokenFile = NewOption.OptionalText(
-        "--token-file", "The file with the token that the node requires; must be readable only by its owner", "FILE");
+        "--token-file", "The file with the token that the node requires; must be readable only by its owner", "FILE")
+        .In(OptionGroup.Connection);
     private readonly Option<string?> _trust = NewOption.OptionalText(
-        "--trust", "Connects with TLS, and trusts the certificate authorities in this file (PEM)", "FILE");
+        "--trust", "Connects with TLS, and trusts the certificate authorities in this file (PEM)", "FILE").In(OptionGroup.Connection);
     private readonly Option<string?> _certificate = NewOption.OptionalText(
-        "--certificate", "Your client certificate, if the node requires one (PEM)", "FILE");
+        "--certificate", "Your client certificate, if the node requires one (PEM)", "FILE").In(OptionGroup.Connection);
     private readonly Option<string?> _certificateKey = NewOption.OptionalText(
-        "--certificate-key", "The private key for --certificate (PEM); must be readable only by its owner", "FILE");
+        "--certificate-key", "The private key for --certificate (PEM); must be readable only by its owner", "FILE")
+        .In(OptionGroup.Connection);
 
     public PbmCommand()
         : base("pbm", "Sends operator commands to a node, from the arguments, an interactive prompt or standard input.")

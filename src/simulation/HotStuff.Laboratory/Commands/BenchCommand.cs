@@ -75,9 +75,11 @@ internal sealed class BenchCommand : HostCommand
     public BenchCommand()
         : base("bench", "Measures the throughput and latency of a new or running cluster, then checks that all replicas agree.")
     {
-        Add([_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload]);
-        Add(_duration, _warmup, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _operators, _signers, _misbehave, _check);
-        Add([_typed, _hostileClient, _blockBytes, .. _cluster.All, .. Files]);
+        Add([_duration, _warmup, _outstanding, _rate, _clients, _payload, _typed, _check, .. _cluster.All, .. Files]);
+        Add(OptionGroup.Connection, [_genesis, .. _credentials.All]);
+        Add(OptionGroup.Chain, _blockBytes);
+        Add(OptionGroup.Fault, _killLeaderAt, _crashed, _misbehave, _hostileClient);
+        Add(OptionGroup.Advanced, _arrivals, _maxOutstanding, _clientProcesses, _delay, _places, _tls, _inProcess, _operators, _signers);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -197,7 +199,7 @@ internal sealed class BenchCommand : HostCommand
 
     private void CheckFaults(ParseResult arguments)
     {
-        var bearable = Committee.Of(arguments.GetRequiredValue(_cluster.Protocol), arguments.GetValue(_cluster.Replicas)).MaxFaulty;
+        var bearable = Committee.Of(arguments.GetRequiredValue(_cluster.Chain.Protocol), arguments.GetValue(_cluster.Replicas)).MaxFaulty;
         var crashed = arguments.GetValue(_crashed);
         if (crashed > bearable)
             throw ProblemException.Usage(

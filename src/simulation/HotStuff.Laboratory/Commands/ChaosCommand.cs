@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Crypto;
 using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
@@ -13,7 +14,8 @@ internal sealed class ChaosCommand : HostCommand
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
     // Pages add kinds of faults, so as a default they would change the schedule of every recorded seed.
-    private readonly ClusterOptions _cluster = new(SnapshotBlocks, restarts: true, isPaged: false);
+    private readonly ClusterOptions _cluster =
+        new(ChainOptions.Default.Limits with { SnapshotBlocks = SnapshotBlocks, PagedCheckpoints = false }, restarts: true);
     private readonly Option<int> _rounds = NewOption.Integer("--rounds", "The number of rounds", 50, 1, 1_000_000);
     private readonly Option<int> _seed = NewOption.Integer(
         "--seed", "The random seed that determines the faults in each round", 1, 0, int.MaxValue);
@@ -129,9 +131,10 @@ internal sealed class ChaosCommand : HostCommand
 
     private string Replay(ParseResult arguments, ClusterSpec spec)
     {
+        var chain = _cluster.Chain;
         var given = ((Option[])[
-                _faults, _cluster.Protocol, _cluster.Signatures, _cluster.Leaders, _cluster.Durability, _cluster.SnapshotBlocks,
-                _cluster.Checkpoints, _cluster.State, _cluster.Batch, _cluster.Timeout, _cluster.Bandwidth, _cluster.SpreadAbove,
+                _faults, chain.Protocol, chain.Signatures, chain.Leaders, _cluster.Durability, chain.Limits.SnapshotBlocks,
+                chain.Limits.Checkpoints, _cluster.State, chain.Limits.Batch, _cluster.Timeout, _cluster.Bandwidth, _cluster.SpreadAbove,
                 _clients, _payload, _checkEvery, _misbehave])
             .Where(arguments.IsGiven)
             .Select(option => $" {option.Name} {arguments.GetResult(option)!.Tokens[0].Value}");

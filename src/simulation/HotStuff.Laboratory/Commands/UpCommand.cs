@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
@@ -8,13 +9,8 @@ internal sealed class UpCommand : HostCommand
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
     // Take a snapshot every 1,000 blocks. Proofs of values need a checkpoint, and a trial cluster rarely reaches the default of 10,000.
-    private readonly ClusterOptions _cluster = new(snapshotBlocks: 1000);
+    private readonly ClusterOptions _cluster = new(ChainOptions.Default.Limits with { SnapshotBlocks = 1000 });
     private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _authorities = NewOption.OptionalText(
-        "--authorities",
-        "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
-        "KEY,KEY");
-
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string?> _epoch = NewOption.OptionalText(
         "--epoch", "The current epoch's file, for replicas that have new keys and no data", "FILE");
@@ -25,8 +21,8 @@ internal sealed class UpCommand : HostCommand
         Options.Add(_directory);
         _cluster.AddTo(this);
         Options.Add(_machine);
-        Options.Add(_authorities);
-        Options.Add(_epoch);
+        Options.Add(_cluster.Chain.Limits.Authorities);
+        Add(OptionGroup.Advanced, _epoch);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -38,7 +34,7 @@ internal sealed class UpCommand : HostCommand
         CommonOptions.MakeDirectory(_directory.Name, directory.Root);
         var cluster = directory.HasCluster
             ? Reopen(directory, arguments)
-            : LastingCluster.Create(directory, Read(arguments));
+            : LastingCluster.Create(directory, _cluster.Read(arguments) with { Machine = arguments.GetValue(_machine) });
         cluster.EpochFile = arguments.GetValue(_epoch);
         var (started, broken) = await cluster.StartAsync(ReadyBound, cancellationToken);
         var (first, latest) = (cluster.Genesis.Committee, cluster.Latest.Committee);
@@ -59,37 +55,26 @@ internal sealed class UpCommand : HostCommand
         return broken.Count == 0 ? ExitCode.Ok : throw new ProblemException(string.Join("; ", broken.Values));
     }
 
-    private ClusterSpec Read(ParseResult arguments)
-    {
-        var spec = _cluster.Read(arguments);
-        return spec with
-        {
-            Machine = arguments.GetValue(_machine),
-            Limits = spec.Limits with { Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) },
-        };
-    }
-
     /// <summary>Rejects options that contradict the existing cluster rather than ignoring them.</summary>
     private LastingCluster Reopen(ClusterDirectory directory, ParseResult arguments)
     {
         var cluster = LastingCluster.Open(directory);
-        var genesis = cluster.Genesis;
+        var (genesis, chain) = (cluster.Genesis, _cluster.Chain);
         Refuse(_cluster.Replicas, arguments.GetValue(_cluster.Replicas), genesis.Validators.Length);
-        Refuse(_cluster.Signatures, arguments.GetRequiredValue(_cluster.Signatures), genesis.Signatures);
-        Refuse(_cluster.Protocol, arguments.GetRequiredValue(_cluster.Protocol), genesis.Protocol);
-        Refuse(_cluster.Leaders, arguments.GetRequiredValue(_cluster.Leaders), genesis.Leaders);
-        Refuse(_cluster.Batch, arguments.GetValue(_cluster.Batch), genesis.Limits.MaxBlockCommands);
-        Refuse(_cluster.SnapshotBlocks, arguments.GetValue(_cluster.SnapshotBlocks), genesis.Limits.SnapshotBlocks);
-        var checkpoints = genesis.Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
-        Refuse(_cluster.Checkpoints, arguments.GetValue(_cluster.Checkpoints), checkpoints);
+        Refuse(chain.Signatures, arguments.GetRequiredValue(chain.Signatures), genesis.Signatures);
+        Refuse(chain.Protocol, arguments.GetRequiredValue(chain.Protocol), genesis.Protocol);
+        Refuse(chain.Leaders, arguments.GetRequiredValue(chain.Leaders), genesis.Leaders);
+        Refuse(chain.Limits.Batch, arguments.GetValue(chain.Limits.Batch), genesis.Limits.MaxBlockCommands);
+        Refuse(chain.Limits.SnapshotBlocks, arguments.GetValue(chain.Limits.SnapshotBlocks), genesis.Limits.SnapshotBlocks);
+        Refuse(chain.Limits.Checkpoints, arguments.GetValue(chain.Limits.Checkpoints), LimitOptions.CheckpointsOf(genesis.Limits));
         Refuse(_cluster.BasePort, arguments.GetValue(_cluster.BasePort), (int?)genesis.Validators[0].Address.Ports.Ops);
         if (arguments.GetValue(_machine) is { } machine)
             Refuse(_machine, machine, directory.NodeSettings(default).Machine ?? BuiltInMachines.KeyValue);
-        foreach (var option in (Option[])[_cluster.Durability, _cluster.State, _cluster.Timeout, _authorities])
+        foreach (var option in (Option[])[_cluster.Durability, _cluster.State, _cluster.Timeout, chain.Limits.Authorities])
         {
             if (arguments.IsGiven(option))
             {
-                var way = option == _authorities ? "epoch draft can" : $"edit {directory.ConfigFile} and restart the replicas";
+                var way = option == chain.Limits.Authorities ? "epoch draft can" : $"edit {directory.ConfigFile} and restart the replicas";
                 throw ProblemException.Usage($"{option.Name} cannot change a cluster that exists; {way}");
             }
         }

@@ -18,7 +18,7 @@ internal sealed record ClusterSpec
 
     public required string Leaders { get; init; }
 
-    public ProtocolLimits Limits { get; init; } = new();
+    public ProtocolLimits Limits { get; init; } = ChainOptions.Default.Limits;
 
     /// <summary>Null for the default ports.</summary>
     public int? BasePort { get; init; }
@@ -114,10 +114,9 @@ internal sealed record ClusterSpec
     /// <summary>Creates keys, genesis file and configuration in <paramref name="directory"/>.</summary>
     public Genesis CreateFiles(ClusterDirectory directory)
     {
-        var (genesis, keys) = KeyGenerator.Generate(
-            "local", Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)),
-            Limits with { BatchDigests = true, TypedFormat = ProtocolLimits.LatestTypedFormat },
-            protocol: Protocol, leaders: Leaders, signatures: Signatures);
+        var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = Limits };
+        var (genesis, keys) = KeyGenerator.Create(
+            "local", Replicas, chain, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)));
         Directory.CreateDirectory(directory.Root);
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));
         foreach (var key in keys)

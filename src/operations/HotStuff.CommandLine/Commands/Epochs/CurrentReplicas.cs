@@ -10,8 +10,8 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     /// <summary>The response timeout. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
-    private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis(genesisHelp);
+    private readonly Option<string> _directory = CommonOptions.Directory().In(OptionGroup.Connection);
+    private readonly Option<string?> _genesis = CommonOptions.Genesis(genesisHelp).In(OptionGroup.Connection);
     private readonly Option<string?> _epoch = EpochOption();
 
     /// <summary>Whether the observers are asked too, which only commands that display them need.</summary>
@@ -22,7 +22,7 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     public static ProblemException NoAnswer() => new($"no replica answers {InTime}");
 
     public static Option<string?> EpochOption() => NewOption.OptionalText(
-        "--epoch", "A later epoch's file, needed when none of the replicas in the genesis file remain", "FILE");
+        "--epoch", "A later epoch's file, needed when none of the replicas in the genesis file remain", "FILE").In(OptionGroup.Connection);
 
     /// <summary>Queries the current replicas, whether or not any responds.</summary>
     /// <exception cref="ProblemException">The current epoch cannot be verified.</exception>

@@ -53,17 +53,16 @@ internal sealed class EpochDraftCommand : HostCommand
         "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
     private readonly MemberOptions _owners = new();
-    private readonly ChangedLimits _limits = new();
+    private readonly LimitOptions _limits = new();
     private readonly Option<string?> _out = DraftFile.Option("; new keys are written next to it");
 
     public EpochDraftCommand()
         : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
         _current.AddTo(this);
-        Option[] members = [_replace, _add, _remove, _rotate, _asObservers, _promote, _hosts, _basePort];
-        Option[] changes = [.. members, _protocol, _leaders, _version, _distributed, _refresh];
-        foreach (var option in (Option[])[.. changes, .. _owners.All, .. _limits.All, _out])
-            Add(option);
+        Add([_replace, _add, _remove, _rotate, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
+        Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
+        Add(OptionGroup.Ceremony, _distributed, _refresh);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -122,7 +121,7 @@ internal sealed class EpochDraftCommand : HostCommand
             members?.Validators,
             arguments.GetValue(_protocol),
             arguments.GetValue(_leaders),
-            owners.AddTo(_limits.Read(arguments, current.Limits), current),
+            owners.AddTo(_limits.ReadNext(arguments, current.Limits), current),
             arguments.GetValue(_version),
             members?.Commitments);
 

@@ -45,7 +45,7 @@ internal sealed class EpochStatusCommand : HostCommand
 
         Terminal.Output.MarkupLineInterpolated(
             $"epoch {report.Epoch}: {report.Protocol}, {report.Signatures}, version {report.StateMachineVersion} of the state machine");
-        if (ChangedLimits.Describe(status.Configuration.Limits, first) is { Length: > 0 } changed)
+        if (ChangedLimits(status.Configuration.Limits, first) is { Length: > 0 } changed)
             Terminal.Output.MarkupLineInterpolated($"limits: {changed}");
         if (status.Configuration.Limits.TypedFormat != first.TypedFormat)
             Terminal.Output.MarkupLineInterpolated($"typed format: {status.Configuration.Limits.TypedFormat}");
@@ -152,4 +152,13 @@ internal sealed class EpochStatusCommand : HostCommand
     private sealed record FollowerReport(int Id, string Address, long? Height);
 
     private sealed record ReplicaReport(int Id, string Address, long? Epoch, long? Height, long? Checkpoint);
+
+    /// <summary>Lists the limits that differ from the genesis file.</summary>
+    private static string ChangedLimits(ProtocolLimits current, ProtocolLimits first)
+    {
+        var before = GenesisFile.Encode(first);
+        return string.Join(", ", GenesisFile.Encode(current)
+            .Where(limit => !JsonNode.DeepEquals(limit.Value, before[limit.Key]))
+            .Select(limit => $"{limit.Key} {limit.Value} ({before[limit.Key] ?? "none"} in the genesis file)"));
+    }
 }

@@ -13,14 +13,10 @@ internal sealed class MemberAssembleCommand : HostCommand
     };
 
     private readonly Option<string?> _chain = NewOption.OptionalText("--chain", "The chain's name", "NAME");
-    private readonly Option<string> _protocol = CommonOptions.Protocol();
-    private readonly Option<string> _leaders = NewOption.Choice(
-        "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
-
     private readonly Option<bool> _open = NewOption.Flag(
         "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
 
-    private readonly ChangedLimits _limits = new();
+    private readonly NewChainOptions _terms = new();
     private readonly Option<string> _out = NewOption.Text("--out", "The output file, which must not exist yet", "genesis.json", "FILE");
 
     public MemberAssembleCommand()
@@ -28,7 +24,7 @@ internal sealed class MemberAssembleCommand : HostCommand
     {
         Arguments.Add(_files);
         _chain.Required = true;
-        Add([_chain, _protocol, _leaders, _open, .. _limits.All, _out]);
+        Add([_chain, _open, _out, _terms.Protocol, _terms.Leaders, .. _terms.Limits.All]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -47,21 +43,20 @@ internal sealed class MemberAssembleCommand : HostCommand
                 + "all members must create their files with the same --signatures");
         }
 
-        var protocol = arguments.GetRequiredValue(_protocol);
-        var leaders = CommonOptions.ElectionOf(arguments, _leaders, protocol);
-        var offer = ChainOffer.Assemble(file, members, arguments.GetRequiredValue(_chain)!, protocol, leaders, Limits(arguments, members));
+        var terms = _terms.Read(arguments);
+        var limits = WithAuthorities(arguments, terms.Limits, members);
+        var offer = ChainOffer.Assemble(file, members, arguments.GetRequiredValue(_chain)!, terms.Protocol, terms.Election, limits);
         ConfigurationFile.Replace(file, offer.ToBytes());
 
         Console.Out.WriteLine($"{file}: public; chain {offer.Terms.Chain} of {string.Join(", ", offer.Founders.Select(one => one.Name))}");
-        Console.Out.WriteLine(KeygenCommand.Resilience(Committee.Of(protocol, members.Length)));
+        Console.Out.WriteLine(KeygenCommand.Resilience(Committee.Of(terms.Protocol, members.Length)));
         var ceremony = offer.NeedsCeremony ? " --exchange DIR --wait 600" : "";
         Console.Out.WriteLine($"next, for each member:\n  hotstuff member check {Path.GetFileName(file)}{ceremony}");
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private ProtocolLimits Limits(ParseResult arguments, Member[] members)
+    private ProtocolLimits WithAuthorities(ParseResult arguments, ProtocolLimits limits, Member[] members)
     {
-        var limits = _limits.ReadNew(arguments);
         string[] keys = [.. members.Select(member => member.Authority).OfType<string>(), .. limits.Authorities?.Keys ?? []];
         return (keys.Length, arguments.GetValue(_open)) switch
         {

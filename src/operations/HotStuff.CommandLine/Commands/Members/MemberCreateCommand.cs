@@ -16,7 +16,10 @@ internal sealed class MemberCreateCommand : HostCommand
         "--authority", $"Also generates {AuthorityFile}, with which you grant rights to your own clients");
 
     private readonly Option<string> _signatures = NewOption.Choice(
-        "--signatures", "The chain's signature scheme, which all members must choose alike", "ed25519", [.. SignatureSuites.Names]);
+        "--signatures",
+        "The chain's signature scheme, which must be the same for all members",
+        ChainOptions.Default.Signatures,
+        [.. SignatureSuites.Names]);
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);

@@ -36,18 +36,14 @@ internal sealed class ProvisionCommand : HostCommand
         "--days", "How many days certificates and the first client's rights are valid", 365, 1, CertificateIssuer.MaxDays);
 
     private readonly Option<string> _chain = NewOption.Text("--chain", "The chain's name", "hotstuff", "NAME");
-    private readonly Option<string> _signatures = NewOption.Choice(
-        "--signatures", "The signature scheme, which cannot be changed later", "ed25519", [.. SignatureSuites.Names]);
-
-    private readonly Option<string> _protocol = CommonOptions.Protocol();
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
-    private readonly ChangedLimits _limits = new();
+    private readonly NewChainOptions _terms = new();
 
     public ProvisionCommand()
         : base("provision", "Creates the deployment files for all machines of a new cluster, or for your own replica of a chain.") =>
-        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, _kubernetes, _ipv6, _days, .. ChainOptions]);
+        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, _kubernetes, _ipv6, _days, .. OfNewChain]);
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -56,7 +52,7 @@ internal sealed class ProvisionCommand : HostCommand
         "hotstuff provision --genesis genesis.json --key replica-0.key --authority authority.key --signers --program /opt/ledger/Ledger",
     ];
 
-    private IReadOnlyList<Option> ChainOptions => [_open, _chain, _signatures, _protocol, _basePort, .. _limits.All];
+    private IReadOnlyList<Option> OfNewChain => [_open, _chain, _basePort, _terms.Protocol, _terms.Signatures, .. _terms.Limits.All];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -70,7 +66,7 @@ internal sealed class ProvisionCommand : HostCommand
         var own = _own.Read(arguments);
         if (own is null && !arguments.IsGiven(_hosts))
             throw ProblemException.Usage($"{_hosts.Name} is missing; allowed: {_hosts.Name} for a new cluster, or --genesis with --key");
-        if (own is not null && ChainOptions.Prepend(_hosts).FirstOrDefault(arguments.IsGiven) is { } other)
+        if (own is not null && OfNewChain.Prepend(_hosts).FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --genesis, which already defines the chain");
 
         // The directory gets its final name only when it is complete.
@@ -148,22 +144,16 @@ internal sealed class ProvisionCommand : HostCommand
         var replicas = HostNames.Split(hosts).Length;
         var addressOf = CommonOptions.AddressesOf(hosts, arguments.GetValue(_basePort), replicas);
         CheckHosts([.. Enumerable.Range(0, replicas).Select(i => addressOf(i).Host)], arguments.GetValue(_kubernetes));
-        var protocol = arguments.GetRequiredValue(_protocol);
-        if (GenesisRules.AllowedInsteadOf(protocol, replicas) is { } allowed)
+        var terms = _terms.Read(arguments);
+        if (GenesisRules.AllowedInsteadOf(terms.Protocol, replicas) is { } allowed)
             throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
-        var limits = _limits.ReadNew(arguments);
+        var limits = terms.Limits;
         if (authority is null && limits.Authorities is not null)
             throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)
             limits = limits with { Authorities = new ClientAuthorities([$"{authority}", .. limits.Authorities?.Keys ?? []]) };
-        return KeyGenerator.Generate(
-            arguments.GetRequiredValue(_chain),
-            replicas,
-            addressOf,
-            limits,
-            protocol,
-            signatures: arguments.GetRequiredValue(_signatures));
+        return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms with { Limits = limits }, addressOf);
     }
 
     private void CheckHosts(string[] hosts, bool areServices)

@@ -9,10 +9,10 @@ namespace HotStuff.CommandLine;
 internal sealed class CredentialOptions
 {
     private readonly Option<string?> _key = NewOption.OptionalText(
-        "--client-key", "The client's key file, for a chain that has authorities", "FILE");
+        "--client-key", "The client's key file, for a chain that has authorities", "FILE").In(OptionGroup.Connection);
 
     private readonly Option<string?> _grant = NewOption.OptionalText(
-        "--grant", "The file that hotstuff grant wrote for the client's key", "FILE");
+        "--grant", "The file that hotstuff grant wrote for the client's key", "FILE").In(OptionGroup.Connection);
 
     public IReadOnlyList<Option> All => [_key, _grant];
 

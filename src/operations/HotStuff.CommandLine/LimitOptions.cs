@@ -1,0 +1,118 @@
+using System.CommandLine;
+using HotStuff.Consensus;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The options that set the limits of a new chain, or change those of a running one.</summary>
+/// <param name="defaults">The defaults that the help shows; null for a running chain, which keeps the limits that are not given.</param>
+internal sealed class LimitOptions(ProtocolLimits? defaults = null)
+{
+    private const int Mebibyte = 1024 * 1024;
+
+    private readonly Option<int?> _blockBytes = Size(
+        "--block-bytes", "The maximum payload size of a block, in bytes", 1024, 16 * Mebibyte, defaults?.MaxBlockBytes);
+
+    private readonly Option<int?> _commandBytes = Size(
+        "--command-bytes", "The maximum size of a command, in bytes", 0, 16 * Mebibyte, defaults?.MaxCommandBytes);
+
+    private readonly Option<int?> _window = Count(
+        "--client-window", "The maximum number of commands in flight per client", 1, 1_000_000, defaults?.ClientWindow);
+
+    private readonly Option<int?> _sessions = Count(
+        "--sessions", "The maximum number of client sessions that replicas keep", 1, 1_000_000, defaults?.MaxSessions);
+
+    private readonly Option<int?> _snapshotBytes = Size(
+        "--snapshot-bytes",
+        "Takes a snapshot after this many bytes of commands, if that comes before --snapshot-blocks",
+        64 * 1024,
+        1024 * Mebibyte,
+        defaults?.SnapshotBytes);
+
+    private readonly Option<bool> _wide = NewOption.Flag(
+        "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them")
+        .In(OptionGroup.Chain);
+
+    public Option<int?> Batch { get; } =
+        Count("--batch", "The maximum number of commands per block", 1, 1_000_000, defaults?.MaxBlockCommands);
+
+    public Option<int?> SnapshotBlocks { get; } =
+        Count("--snapshot-blocks", "The number of blocks between snapshots", 16, 1_000_000_000, defaults?.SnapshotBlocks);
+
+    public Option<string?> Checkpoints { get; } = WithDefault(
+        NewOption.OptionalChoice(
+            "--checkpoints",
+            "Full snapshots, or incremental ones if the state machine stores entries",
+            "KIND",
+            GenesisFile.Whole,
+            GenesisFile.Pages),
+        defaults is null ? null : CheckpointsOf(defaults));
+
+    public Option<int?> TypedFormat { get; } = WithDefault(
+        NewOption.OptionalInteger(
+            "--typed-format",
+            "The format in which a typed service stores responses and changes; it can only be raised",
+            1,
+            ProtocolLimits.LatestTypedFormat),
+        defaults?.TypedFormat);
+
+    public Option<string?> Authorities { get; } = NewOption.OptionalText(
+        "--authorities",
+        "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
+        "KEY,KEY").In(OptionGroup.Chain);
+
+    public IReadOnlyList<Option> All =>
+    [
+        Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, _wide, Authorities,
+    ];
+
+    /// <summary>The value of <see cref="Checkpoints"/> that these limits have.</summary>
+    public static string CheckpointsOf(ProtocolLimits limits) => limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
+
+    /// <summary>The limits of the next epoch.</summary>
+    public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current) =>
+        arguments.GivenValue(TypedFormat) is { } lower && lower < current.TypedFormat
+            ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}")
+            : WithGiven(arguments, arguments.GivenValue(_wide) ? Wide(current) : current);
+
+    /// <summary>The limits of a new chain. A later round of a key ceremony may repeat --wide without resetting the agreed limits.</summary>
+    public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis) =>
+        WithGiven(arguments, arguments.GivenValue(_wide) && basis.MaxResultBytes is null ? Wide(basis) : basis);
+
+    /// <summary>
+    /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
+    /// </summary>
+    private static ProtocolLimits Wide(ProtocolLimits limits) => limits with
+    {
+        MaxBlockCommands = 32_000,
+        MaxBlockBytes = 16 * Mebibyte,
+        SnapshotBytes = 1024 * Mebibyte,
+        MaxResultBytes = 64 * Mebibyte,
+    };
+
+    private static Option<int?> Count(string name, string description, int min, int max, int? value) =>
+        WithDefault(NewOption.OptionalInteger(name, description, min, max), value);
+
+    private static Option<int?> Size(string name, string description, int min, int max, int? value) =>
+        WithDefault(NewOption.OptionalBytes(name, description, min, max), value);
+
+    private static Option<T> WithDefault<T>(Option<T> option, T value)
+    {
+        if (value is not null)
+            option.DefaultValueFactory = _ => value;
+        return option.In(OptionGroup.Chain);
+    }
+
+    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits basis) => basis with
+    {
+        MaxBlockCommands = arguments.GivenValue(Batch) ?? basis.MaxBlockCommands,
+        MaxBlockBytes = arguments.GivenValue(_blockBytes) ?? basis.MaxBlockBytes,
+        MaxCommandBytes = arguments.GivenValue(_commandBytes) ?? basis.MaxCommandBytes,
+        ClientWindow = arguments.GivenValue(_window) ?? basis.ClientWindow,
+        MaxSessions = arguments.GivenValue(_sessions) ?? basis.MaxSessions,
+        SnapshotBlocks = arguments.GivenValue(SnapshotBlocks) ?? basis.SnapshotBlocks,
+        SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
+        PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
+        TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
+        Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,
+    };
+}
