@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Cluster;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.TestKit;

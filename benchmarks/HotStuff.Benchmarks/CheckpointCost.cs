@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Auctions;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
@@ -33,7 +34,7 @@ internal sealed class CheckpointCost : IDisposable
 
     private CheckpointCost(IStateMachine machine, bool isPaged)
     {
-        var limits = new ProtocolLimits { PagedCheckpoints = isPaged, TypedFormat = ProtocolLimits.LatestTypedFormat };
+        var limits = ChainOptions.Default.Limits with { PagedCheckpoints = isPaged };
         _machine = machine;
         _state = new ReplicatedState(machine, limits);
         _store = RocksDbStore.Open(_directory.FullName, Chain, limits, Durability.Fsync);
@@ -104,7 +105,9 @@ internal sealed class CheckpointCost : IDisposable
             }
 
             var height = _state.Height.Next;
-            var block = Block.Create(Chain, Epoch.Genesis, new View(height.Number), height, default, Block.GenesisCertificate(Chain), []);
+            var block = Block.Create(
+                Chain, Epoch.Genesis, new View(height.Number), height, DateTimeOffset.UnixEpoch, default, Block.GenesisCertificate(Chain),
+                [], [], _state.Limits.BatchDigests);
             _state.Execute(block);
             if (bytes >= _state.Limits.SnapshotBytes)
             {

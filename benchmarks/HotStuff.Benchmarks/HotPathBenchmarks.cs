@@ -11,7 +11,8 @@ public class HotPathBenchmarks
 {
     private const int Commands = 400;
 
-    private readonly ProtocolLimits _limits = new();
+    private readonly ProtocolLimits _limits = ChainOptions.Default.Limits;
+    private ClientSigner _client = null!;
     private Genesis _genesis = null!;
     private QuorumCertificate _certificate = null!;
     private CommandSegment _segment = null!;
@@ -30,13 +31,15 @@ public class HotPathBenchmarks
         var shares = signers.Select(signer => new SignatureShare(signer.Replica, signer.SignShare(bytes))).ToList();
         _vote = new Vote(statement, shares[1]);
         _certificate = new MessageVerifier(genesis).Combine(statement, shares).Certificate!.Value;
+        _client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         _segment = Segment(1);
-        _block = Block.Create(genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), default, _certificate, [_segment]);
+        _block = Encode_a_block_of_400();
     }
 
     [Benchmark]
-    public Block Encode_a_block_of_400() =>
-        Block.Create(_genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), default, _certificate, [_segment]);
+    public Block Encode_a_block_of_400() => Block.Create(
+        _genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), DateTimeOffset.UnixEpoch, default, _certificate, [_segment], [],
+        _limits.BatchDigests);
 
     [Benchmark]
     public Block? Decode_a_block_of_400() => Block.TryDecode(_genesis.ChainId, _limits, _block.Encoded);
@@ -58,6 +61,6 @@ public class HotPathBenchmarks
     [Benchmark]
     public CommandSegment Form_a_segment_of_400() => Segment(_sequence += Commands);
 
-    private static CommandSegment Segment(long first) =>
-        CommandSegment.Create(new ClientId(1), first, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Commands)]);
+    private CommandSegment Segment(long first) =>
+        CommandSegment.Create(_genesis.ChainId, _client, first, new Height(1000), [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Commands)]);
 }

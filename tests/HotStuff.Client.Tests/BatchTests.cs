@@ -3,6 +3,7 @@ using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
@@ -75,7 +76,7 @@ public abstract class BatchTests(bool isSigned)
     public async Task Segments_respect_the_bytes_that_replicas_allow()
     {
         await using var cluster = await StartAsync(
-            limits: new ProtocolLimits { MaxCommandBytes = 500 }, configure: options => options with { MaxSegmentBytes = 1_000 });
+            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 500 }, configure: options => options with { MaxSegmentBytes = 1_000 });
         await using var client = await cluster.ConnectToAllAsync();
         var sink = new Sink();
         var commands = Enumerable.Range(0, 50).Select(_ => (ReadOnlyMemory<byte>)new byte[400]).ToArray();

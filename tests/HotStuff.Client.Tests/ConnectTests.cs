@@ -18,7 +18,7 @@ public abstract class ConnectTests(bool isSigned)
     [Fact]
     public async Task A_status_request_waits_its_whole_time_for_a_first_handshake()
     {
-        var (genesis, _) = KeyGenerator.Generate("silent", 1, PortPlan.From(FreePorts.BasePort(1)).Local);
+        var (genesis, _) = KeyGenerator.Create("silent", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);
         using var silent = new TcpListener(IPAddress.Loopback, genesis.Validators[0].Address.Ports.Client);
         silent.Start();
         var (timeout, start) = (TimeSpan.FromSeconds(2), TimeProvider.System.GetTimestamp());
@@ -32,7 +32,7 @@ public abstract class ConnectTests(bool isSigned)
     public async Task Another_chain_is_one_clear_line()
     {
         await using var cluster = await StartAsync("one");
-        var (other, _) = KeyGenerator.Generate("other", 4, isSigned, i => cluster.Genesis.Validators[i].Address);
+        var (other, _) = KeyGenerator.Generate("other", 4, isSigned, i => cluster.Genesis.Validators[i].Address, cluster.Genesis.Limits);
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(
             () => HotStuffClient.ConnectAsync(new ClientOptions { Genesis = other }).Soon());
@@ -80,7 +80,7 @@ public abstract class ConnectTests(bool isSigned)
     [Fact]
     public async Task A_command_longer_than_the_genesis_file_allows_is_an_error_at_once()
     {
-        await using var cluster = await StartAsync(limits: new ProtocolLimits { MaxCommandBytes = 100 });
+        await using var cluster = await StartAsync(limits: ChainOptions.Default.Limits with { MaxCommandBytes = 100 });
         await using var client = await cluster.ConnectAsync();
 
         Assert.Equal(100, (await client.SubmitAsync(new byte[100]).Soon()).Result.Length);
@@ -92,7 +92,7 @@ public abstract class ConnectTests(bool isSigned)
     [Fact]
     public async Task A_command_that_is_larger_than_the_backlog_of_a_connection_is_sent()
     {
-        await using var cluster = await StartAsync(limits: new ProtocolLimits { MaxCommandBytes = 10_000_000, MaxBlockBytes = 1 << 24 });
+        await using var cluster = await StartAsync(limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10_000_000, MaxBlockBytes = 1 << 24 });
         await using var client = await cluster.ConnectAsync();
 
         Assert.Equal(1, (await client.SubmitAsync(new byte[9_000_000]).Soon()).Sequence);

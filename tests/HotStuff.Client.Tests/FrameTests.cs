@@ -50,17 +50,17 @@ public sealed class FrameTests
     public async Task A_connection_that_gets_its_bytes_one_by_one_works_the_same()
     {
         await using var cluster = await FakeCluster.StartAsync();
-        using var client = await RawClient.ConnectAsync(cluster[0].Listener);
+        using var client = await RawClient.GreetAsync(cluster);
         byte[] stream =
         [
-            .. RawClient.Encode(FrameType.Hello, client.Hello(cluster.Genesis.ChainId)),
+            .. RawClient.Encode(FrameType.StatusRequest, new StatusRequest()),
             .. RawClient.Encode(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(client.Segment(1, [7, 8]).Encoded.Span) }),
         ];
 
         foreach (var one in stream)
             await client.SendAsync([one]);
 
-        Assert.Equal(FrameType.Welcome, (await client.ReceiveAsync())?.Type);
+        Assert.Equal(FrameType.StatusReply, (await client.ReceiveAsync())?.Type);
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
         Assert.Equal(client.Segment(1, [7, 8]).Encoded.ToArray(), cluster[0].Received.Single().Encoded.ToArray());
     }

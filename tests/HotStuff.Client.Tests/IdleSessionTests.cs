@@ -141,7 +141,7 @@ public sealed class IdleSessionTests
     }
 
     private static Task<FakeCluster> StartAsync() =>
-        FakeCluster.StartAsync(isSigned: true, limits: new ProtocolLimits { MaxSessions = 50 });
+        FakeCluster.StartAsync(isSigned: true, limits: ChainOptions.Default.Limits with { MaxSessions = 50 });
 
     private Task<HotStuffClient> ConnectAsync(FakeCluster cluster) =>
         cluster.ConnectToAllAsync(options => options with { TimeProvider = _time });

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
@@ -117,7 +118,7 @@ public abstract class QueryTests(bool isSigned)
     [Fact]
     public async Task A_query_that_is_too_long_is_an_error_at_once()
     {
-        await using var cluster = await StartAsync(limits: new ProtocolLimits { MaxCommandBytes = 2000 });
+        await using var cluster = await StartAsync(limits: ChainOptions.Default.Limits with { MaxCommandBytes = 2000 });
         await using var client = await cluster.ConnectToAllAsync();
 
         Assert.Equal(2000, (await client.QueryAsync(new byte[2000]).Soon()).Result.Length);

@@ -246,7 +246,7 @@ public sealed class ReceiptTests
     [Fact]
     public async Task Where_clients_do_not_sign_there_are_no_receipts()
     {
-        await using var cluster = await FakeCluster.StartAsync();
+        await using var cluster = await FakeCluster.StartAsync(isSigned: false);
         await using var client = await cluster.ConnectAsync();
         await using IHotStuffClient alone = new InMemoryClient(new KeyValueStore());
 

@@ -14,7 +14,7 @@ public sealed class RetiredKeysTests : IAsyncLifetime
     private EpochChain First => EpochChain.Of(_cluster.Genesis);
 
     public async Task InitializeAsync() =>
-        _cluster = await FakeCluster.StartAsync(isSigned: true, limits: new() { BatchDigests = true, PagedCheckpoints = true, TypedFormat = 2 });
+        _cluster = await FakeCluster.StartAsync(isSigned: true);
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 

@@ -70,7 +70,7 @@ public abstract class StateProofTests(bool isSigned)
         await using var client = await cluster.ConnectToAllAsync();
         var json = (await client.ReadWithProofAsync(Bytes("f")).Soon()).Proof.ToJson();
 
-        Refused(KeyGenerator.Generate("other", 4, isSigned).Genesis, json, "it belongs to chain");
+        Refused(KeyGenerator.Create("other", 4).Genesis, json, "it belongs to chain");
         Refused(cluster.Genesis, Changed(json, file => file["key"] = Hex("h")), "the entry belongs to a different key");
         var renamed = Changed(json, file => (file["key"], EntryOf(file, 0)["key"]) = (Hex("h"), Hex("h")));
         Refused(cluster.Genesis, renamed, "did not sign this");

@@ -5,7 +5,7 @@ namespace HotStuff.Configuration.Tests;
 /// <summary>Notices in which replicas announce their addresses.</summary>
 public sealed class AddressNoticeTests
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("test", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("test", 4);
     private static readonly IIdentityKeys Keys = EpochConfiguration.Of(Chain.Genesis).Identities;
     private static readonly ReplicaAddress Moved = Chain.Genesis.Validators[2].Address with { Host = "new.example" };
 

@@ -7,8 +7,8 @@ namespace HotStuff.Configuration.Tests;
 /// <summary>What an operator sees of a draft whose drafter is hostile.</summary>
 public sealed class EpochReviewTests
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("test", 4);
-    private static readonly ImmutableArray<Validator> Strangers = KeyGenerator.Generate("other", 4).Genesis.Validators;
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("test", 4);
+    private static readonly ImmutableArray<Validator> Strangers = KeyGenerator.Create("other", 4).Genesis.Validators;
     private static readonly string Alpha = Strangers[0].IdentityKey;
     private static readonly string Beta = Strangers[1].IdentityKey;
     private static readonly EpochTerms Current = Chain.Genesis.Terms;

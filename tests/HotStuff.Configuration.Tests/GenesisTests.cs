@@ -7,7 +7,10 @@ namespace HotStuff.Configuration.Tests;
 public sealed class GenesisTests : IDisposable
 {
     private readonly TestDirectory _directory = new();
-    private readonly Genesis _genesis = TestChain.Of(4).Genesis;
+
+    // The oldest format, whose chain id must never change. Tests add the entries of later formats to it.
+    private readonly Genesis _genesis =
+        KeyGenerator.Generate("test", 4, signedCommands: false, leaders: "round-robin", secret: TestChain.FixedSecrets(4)).Genesis;
 
     private string FilePath => _directory.File("genesis.json");
 
@@ -84,7 +87,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     private static ReplicaAddress AddressAt(string host) =>
-        KeyGenerator.Generate("hosts", 1, index => new ReplicaAddress(host, PortPlan.Default.Of(index))).Genesis.Validators[0].Address;
+        KeyGenerator.Create("hosts", 1, address: index => new ReplicaAddress(host, PortPlan.Default.Of(index))).Genesis.Validators[0].Address;
 
     [Fact]
     public void The_largest_committee_fits_a_genesis_file()
@@ -295,10 +298,10 @@ public sealed class GenesisTests : IDisposable
     [Fact]
     public void Key_generation_validates_its_arguments()
     {
-        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Generate("test", 0));
-        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Generate("test", Committee.MaxSize + 1));
-        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Generate("test", 4, signatures: "rsa"));
-        Assert.NotEqual(KeyGenerator.Generate("test", 1).Genesis.ChainId, KeyGenerator.Generate("test", 1).Genesis.ChainId);
+        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 0));
+        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", Committee.MaxSize + 1));
+        Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 4, new() { Signatures = "rsa" }));
+        Assert.NotEqual(KeyGenerator.Create("test", 1).Genesis.ChainId, KeyGenerator.Create("test", 1).Genesis.ChainId);
     }
 
     private Genesis With(string? chain = null, ProtocolLimits? limits = null, IEnumerable<Validator>? validators = null) => Genesis.Create(

@@ -4,7 +4,7 @@ namespace HotStuff.Configuration.Tests;
 public sealed class MemberChangesTests
 {
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(
-        KeyGenerator.Generate("test", 4, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
+        KeyGenerator.Create("test", 4, address: i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
 
     [Fact]
     public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()
@@ -22,7 +22,7 @@ public sealed class MemberChangesTests
     [Fact]
     public void A_draft_says_which_ports_a_new_replica_has_and_they_are_those_of_the_chain()
     {
-        var present = EpochConfiguration.Of(KeyGenerator.Generate("test", 4, PortPlan.From(20_000).Local).Genesis);
+        var present = EpochConfiguration.Of(KeyGenerator.Create("test", 4, address: PortPlan.From(20_000).Local).Genesis);
         var drafted = new MemberChanges { Replaced = "3", Rotated = "1" }.Make(present);
 
         Assert.Equal(

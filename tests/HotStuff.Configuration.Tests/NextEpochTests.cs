@@ -6,8 +6,8 @@ namespace HotStuff.Configuration.Tests;
 public sealed class NextEpochTests
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First =
-        KeyGenerator.Generate("test", 4, limits: new ProtocolLimits { BatchDigests = true });
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Others = KeyGenerator.Generate("test", 6);
+        KeyGenerator.Create("test", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Others = KeyGenerator.Create("test", 6);
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(First.Genesis);
 
     public static TheoryData<string> Suites => [.. SignatureSuites.Names];
@@ -169,7 +169,7 @@ public sealed class NextEpochTests
     [Fact]
     public void A_replica_that_leaves_a_chain_keeps_no_share_of_the_group_key()
     {
-        var seven = EpochConfiguration.Of(KeyGenerator.Generate("test", 7, signatures: "bls").Genesis);
+        var seven = EpochConfiguration.Of(KeyGenerator.Create("test", 7, new() { Signatures = "bls" }).Genesis);
 
         // Five replicas are a quorum of both seven and six.
         var message = Assert.Throws<ConfigurationProblemException>(() => NextEpoch.Draft(seven, seven.Validators[..6])).Message;
@@ -254,7 +254,7 @@ public sealed class NextEpochTests
     [Fact]
     public void A_change_that_fits_no_block_of_the_chain_is_refused_before_anybody_orders_it()
     {
-        var (genesis, keys) = KeyGenerator.Generate("small", 4, limits: new ProtocolLimits { MaxBlockBytes = 1024, MaxCommandBytes = 0 });
+        var (genesis, keys) = KeyGenerator.Create("small", 4, new() { Limits = ChainOptions.Default.Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 0 } });
         var current = EpochConfiguration.Of(genesis);
         var next = NextEpoch.Draft(current, leaders: "round-robin");
         foreach (var key in keys)
@@ -268,7 +268,7 @@ public sealed class NextEpochTests
     [MemberData(nameof(Suites))]
     public void All_epochs_can_be_verified_from_the_genesis_file(string signatures)
     {
-        var (genesis, keys) = KeyGenerator.Generate("test", 4, signatures: signatures);
+        var (genesis, keys) = KeyGenerator.Create("test", 4, new() { Signatures = signatures });
         var chain = EpochChain.Of(genesis);
         for (var epoch = 1; epoch <= 3; epoch++)
         {

@@ -18,7 +18,7 @@ public sealed class ObserverNodeTests : IDisposable
     [InlineData("bls")]
     public void An_observer_is_added_without_touching_the_validators_and_has_its_keys_after_a_promotion(string signatures)
     {
-        var first = EpochConfiguration.Of(KeyGenerator.Generate("test", 4, PortPlan.Default.Local, signatures: signatures).Genesis);
+        var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4, new() { Signatures = signatures }, PortPlan.Default.Local).Genesis);
         var (file, key) = (_directory.File("epoch-1.json"), _directory.File("replica-4.key"));
 
         var observed = Save(file, first, new MemberChanges { Added = 1, AddsObservers = true });
@@ -49,7 +49,7 @@ public sealed class ObserverNodeTests : IDisposable
     [Fact]
     public void Approvals_cover_the_observers_and_those_of_observers_do_not_count()
     {
-        var (genesis, keys) = KeyGenerator.Generate("test", 4);
+        var (genesis, keys) = KeyGenerator.Create("test", 4);
         var first = EpochConfiguration.Of(genesis);
         var drafted = new MemberChanges { Added = 3, AddsObservers = true }.Make(first);
         var draft = NextEpoch.DraftWithObservers(first, drafted.Observers);
@@ -127,7 +127,7 @@ public sealed class ObserverNodeTests : IDisposable
         Assert.Contains(reason, problem.Message, StringComparison.Ordinal);
     }
 
-    private static EpochConfiguration First() => EpochConfiguration.Of(KeyGenerator.Generate("test", 4).Genesis);
+    private static EpochConfiguration First() => EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
 
     private static EpochConfiguration Draft(EpochConfiguration current, MemberChanges changes) =>
         Draft(current, changes.Make(current)).Configuration;

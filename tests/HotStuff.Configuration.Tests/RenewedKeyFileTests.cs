@@ -12,7 +12,7 @@ public sealed class RenewedKeyFileTests : IDisposable
 
     public RenewedKeyFileTests()
     {
-        (var genesis, _keys) = KeyGenerator.Generate("test", 4, signatures: "bls");
+        (var genesis, _keys) = KeyGenerator.Create("test", 4, new() { Signatures = "bls" });
         var present = EpochConfiguration.Of(genesis);
         _members = MemberKeys.Make(present, genesis.Validators[..3], [(new ReplicaId(4), PortPlan.Default.Local(4))]);
         _next = NextEpoch.Draft(present, _members.Validators, commitments: _members.Commitments).Configuration;

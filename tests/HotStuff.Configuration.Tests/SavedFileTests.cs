@@ -23,7 +23,7 @@ public sealed class SavedFileTests : IDisposable
     [MemberData(nameof(Encodings))]
     public void Genesis_key_token_and_certificate_files_are_read_in_whatever_Unicode_they_were_saved(string encoding, bool isMarked)
     {
-        var chain = KeyGenerator.Generate("saved", 4);
+        var chain = KeyGenerator.Create("saved", 4);
         var (genesisFile, keyFile) = (_directory.File("genesis.json"), _directory.File("r0.key"));
         var (tokenFile, pemFile) = (_directory.File("token"), _directory.File("ca.pem"));
         chain.Genesis.Save(genesisFile);
@@ -46,7 +46,7 @@ public sealed class SavedFileTests : IDisposable
     public void The_longest_token_may_be_saved_in_UTF_16()
     {
         var file = _directory.File("token");
-        ReplicaKeyFile.Save(file, KeyGenerator.Generate("saved", 1).Keys[0]);
+        ReplicaKeyFile.Save(file, KeyGenerator.Create("saved", 1).Keys[0]);
         File.WriteAllText(file, new string('t', TokenFile.MaxLength) + "\r\n", Encoding.Unicode);
 
         Assert.Equal(TokenFile.MaxLength, TokenFile.Load(file).Length);
@@ -95,7 +95,7 @@ public sealed class SavedFileTests : IDisposable
     [FailingFsyncFact]
     public void A_key_whose_fsync_failed_is_reported_and_can_be_created_again()
     {
-        var (file, key) = (_directory.File("r0.key"), KeyGenerator.Generate("saved", 1).Keys[0]);
+        var (file, key) = (_directory.File("r0.key"), KeyGenerator.Create("saved", 1).Keys[0]);
 
         var problem = Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ReplicaKeyFile.Save(file, key)));
 

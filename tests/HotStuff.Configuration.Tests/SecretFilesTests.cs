@@ -61,7 +61,7 @@ public sealed class SecretFilesTests : IDisposable
                 ConfigurationFile.CreateSecret(file, Encoding.ASCII.GetBytes($"{RandomNumberGenerator.GetHexString(64)}\n"));
                 break;
             default:
-                ReplicaKeyFile.Save(file, KeyGenerator.Generate("test", 1).Keys[0]);
+                ReplicaKeyFile.Save(file, KeyGenerator.Create("test", 1).Keys[0]);
                 if (kind != "replica")
                     File.WriteAllText(file, File.ReadAllText(file), Encoding.Unicode);
                 break;

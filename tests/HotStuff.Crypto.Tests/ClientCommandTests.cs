@@ -5,7 +5,7 @@ namespace HotStuff.Crypto.Tests;
 /// <summary>Commands signed by their client, and the ways in which others may tamper with them.</summary>
 public sealed class ClientCommandTests : IDisposable
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("clients", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("clients", 4);
 
     private readonly ClientSigner _client = ClientSigner.Create(Chain.Genesis.ChainId, new Height(3));
     private readonly ClientSigner _stranger = ClientSigner.Create(Chain.Genesis.ChainId, new Height(3));
@@ -48,7 +48,7 @@ public sealed class ClientCommandTests : IDisposable
     [Fact]
     public void Commands_for_one_chain_are_invalid_on_another()
     {
-        var elsewhere = new MessageVerifier(KeyGenerator.Generate("clients", 4).Genesis);
+        var elsewhere = new MessageVerifier(KeyGenerator.Create("clients", 4).Genesis);
 
         Assert.Equal(Consensus.Refusal.UnsignedCommands, elsewhere.Verify(Give("pay alice").Unchecked()).Reason);
     }

@@ -32,16 +32,19 @@ internal sealed class TestChain
 
     public static TestChain Other(int replicas) => new("other", replicas);
 
-    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(string name, int replicas)
+    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(string name, int replicas) =>
+        KeyGenerator.Create(name, replicas, secret: FixedSecrets(replicas));
+
+    public static Func<int, byte[]> FixedSecrets(int replicas)
     {
         var next = 0;
-        return KeyGenerator.Generate(name, replicas, signedCommands: false, leaders: "round-robin", secret: length =>
+        return length =>
         {
             // Identity keys are generated first and get the even numbers; share keys get the odd ones.
             var number = next < replicas ? 2 * next : (2 * (next - replicas)) + 1;
             next++;
             return [.. Enumerable.Repeat((byte)0, length - 2), (byte)(number >> 8), (byte)number];
-        });
+        };
     }
 
     public static VoteStatement Statement(long view, byte block = 7) => new(Epoch.Genesis, new View(view), new BlockId(Digest.Of([block])), Phase.Generic);
@@ -68,7 +71,8 @@ internal sealed class TestChain
     }
 
     public Block Child(QuorumCertificate justify, long view, long height, int proposer = 1, Epoch epoch = default) =>
-        Block.Create(Id, epoch, new View(view), new Height(height), new ReplicaId(proposer), justify, []);
+        Block.Create(
+            Id, epoch, new View(view), new Height(height), DateTimeOffset.UnixEpoch, new ReplicaId(proposer), justify, [], [], batchDigests: true);
 
     public Proposal Propose(Block block, TimeoutCertificate? entry = null) => new(
         block, entry, Signers[block.Proposer.Index].Sign(SignedBytes.Proposal(Id, block.Epoch, block.View, block.Id)));

@@ -9,7 +9,7 @@ public sealed class EvidenceTests
     [Fact]
     public void Evidence_is_verified_with_the_keys_of_its_epoch()
     {
-        var (genesis, keys) = KeyGenerator.Generate("evidence", 4);
+        var (genesis, keys) = KeyGenerator.Create("evidence", 4);
         var first = EpochChain.Of(genesis);
         var joined = ReplicaKeys.Create(first.Latest, new ReplicaId(4)).CreateSigner();
         var next = NextEpoch.Draft(

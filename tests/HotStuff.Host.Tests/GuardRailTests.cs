@@ -13,8 +13,8 @@ public sealed class GuardRailTests : IDisposable
     {
         using var key = ClientKey.Create(KeyFile);
         _authority = key.ToString();
-        var limits = new ProtocolLimits { Authorities = new ClientAuthorities([_authority]) };
-        KeyGenerator.Generate("test", 1, PortPlan.From(FreePorts.BasePort()).Local, limits).Genesis.Save(_directory.File("genesis.json"));
+        var limits = ChainOptions.Default.Limits with { Authorities = new ClientAuthorities([_authority]) };
+        KeyGenerator.Create("test", 1, new() { Limits = limits }, PortPlan.From(FreePorts.BasePort()).Local).Genesis.Save(_directory.File("genesis.json"));
     }
 
     private string KeyFile => _directory.File("admin.key");

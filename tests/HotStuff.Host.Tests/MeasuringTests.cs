@@ -8,7 +8,7 @@ namespace HotStuff.Host.Tests;
 
 public sealed class MeasuringTests
 {
-    private static readonly Genesis Chain = KeyGenerator.Generate("test", 4).Genesis;
+    private static readonly Genesis Chain = KeyGenerator.Create("test", 4).Genesis;
 
     [Fact]
     public void Percentiles_are_those_of_the_sorted_latencies_within_three_digits() =>

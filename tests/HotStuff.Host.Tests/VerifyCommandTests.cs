@@ -66,7 +66,7 @@ public sealed class VerifyCommandTests
     public async Task Both_verifiers_print_the_same_for_typed_requests()
     {
         using var directory = new TemporaryDirectory();
-        var (genesis, keys) = KeyGenerator.Generate("audit", 1);
+        var (genesis, keys) = KeyGenerator.Create("audit", 1);
         var (genesisFile, receipt) = (directory.File("genesis.json"), directory.File("receipt.json"));
         genesis.Save(genesisFile);
         ReplicaKeyFile.Save(directory.File("replica.key"), keys[0]);

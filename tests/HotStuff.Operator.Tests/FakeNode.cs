@@ -11,7 +11,7 @@ namespace HotStuff.Testing;
 internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain =
-        KeyGenerator.Generate("test", 4, PortPlan.Default.Local);
+        KeyGenerator.Create("test", 4, address: PortPlan.Default.Local);
 
     private readonly List<string> _done = [];
     private ActorSystem? _ownSystem;

@@ -21,7 +21,7 @@ public sealed class SingleNode : IAsyncLifetime
     /// <inheritdoc/>
     public async Task InitializeAsync()
     {
-        var (genesis, keys) = KeyGenerator.Generate("single", 1, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits());
+        var (genesis, keys) = KeyGenerator.Create("single", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);
         _signer = keys[0].CreateSigner();
         var config = ConfigurationFactory.ParseString(
             "hotstuff { log-level = off, durability = memory, ops.enabled = off, http.gateway = on }");

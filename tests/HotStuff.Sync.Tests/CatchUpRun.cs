@@ -14,7 +14,7 @@ internal sealed class CatchUpRun : IFetchStore
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
     public static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(10);
-    public static readonly ProtocolLimits Limits = new() { MaxBlockCommands = 100, MaxBlockBytes = 1024, MaxCommandBytes = 768, SnapshotBlocks = 16 };
+    public static readonly ProtocolLimits Limits = ChainOptions.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 1024, MaxCommandBytes = 768, SnapshotBlocks = 16 };
 
     private const int ChunkBytes = 1024;
 
@@ -73,7 +73,7 @@ internal sealed class CatchUpRun : IFetchStore
 
     /// <summary>A block without ancestors in <see cref="Chain"/>.</summary>
     public static Block BlockAt(long height) =>
-        Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(1), Validators.Qc(Chain[^1]), []);
+        Validators.Child(Validators.Qc(Chain[^1]), height, height);
 
     public static Snapshot SnapshotOf(Block block, int chunks)
     {
@@ -140,7 +140,7 @@ internal sealed class CatchUpRun : IFetchStore
         for (var height = 1; height <= count; height++)
         {
             var justify = height == 1 ? Block.GenesisCertificate(ChainId) : Validators.Qc(chain[^1]);
-            chain.Add(Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(height % 4), justify, []));
+            chain.Add(Validators.Child(justify, height, height, proposer: height % 4));
         }
 
         return chain;

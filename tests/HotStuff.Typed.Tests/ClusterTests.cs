@@ -1,5 +1,6 @@
 using System.Buffers;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;
 
@@ -9,14 +10,15 @@ public sealed class ClusterTests
     // Replica 1 has its state on disk.
     private static readonly TestClusterOptions Mixed = new()
     {
-        Limits = new ProtocolLimits { SnapshotBlocks = 40, PagedCheckpoints = true },
+        Chain = ChainOptions.Default,
+        Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 40 },
         Configure = (replica, host) => host.Configuration["HotStuff:State:Store"] = replica == 1 ? "disk" : "memory",
     };
 
     [Fact]
     public async Task A_replica_saves_its_state_when_its_host_stops_and_resumes_with_its_stored_responses()
     {
-        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Replicas = 1, Limits = new() });
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Chain = ChainOptions.Default, Replicas = 1 });
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         var saved = Path.Combine(cluster.DataDirectoryOf(0), "state", "live");
         await shop.SendAsync(new Old.Stock("tea", 1), "first");
@@ -49,7 +51,8 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_rolling_upgrade_under_load_keeps_one_state_and_the_new_version_begins()
     {
-        await using var cluster = await TestCluster.CreateAsync<Old.Shop>();
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(
+            new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } });
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         var sent = 0;
 
@@ -94,7 +97,8 @@ public sealed class ClusterTests
     [Fact]
     public async Task Differing_results_are_reported_as_such()
     {
-        await using var cluster = await TestCluster.CreateAsync<Dice>();
+        await using var cluster = await TestCluster.CreateAsync<Dice>(
+            new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } });
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(async () => await cluster.Client.SubmitAsync(new byte[1]));
 

@@ -30,7 +30,7 @@ public sealed class DivergenceTests
         var odd = 1;
         await using var cluster = await TestCluster.CreateAsync<Machine>(new TestClusterOptions
         {
-            Limits = new ProtocolLimits { PagedCheckpoints = true },
+            Chain = ChainOptions.Default,
             Configure = (replica, host) =>
             {
                 host.Configuration["HotStuff:State:Store"] = replica == 1 ? "disk" : "memory";

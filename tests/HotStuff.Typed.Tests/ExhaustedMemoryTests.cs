@@ -15,7 +15,7 @@ public sealed class ExhaustedMemoryTests
 
     private TestClusterOptions Options => new()
     {
-        Limits = new ProtocolLimits { PagedCheckpoints = true, BatchDigests = true },
+        Chain = ChainOptions.Default,
         Configure = (replica, host) => host.Services.AddSingleton(new Shortage(_extra[replica])).AddLogging(log => log.ClearProviders()),
     };
 

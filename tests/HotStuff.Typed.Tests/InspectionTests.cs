@@ -110,6 +110,7 @@ public sealed class InspectionTests
     {
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new()
         {
+            Chain = ChainOptions.Default,
             Replicas = 1,
             Authorities = ["alpha"],
             Configure = (_, host) =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using HotStuff.Crypto;
 using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
@@ -41,7 +42,7 @@ public sealed class LatestReadTests
     [Fact]
     public async Task A_cluster_orders_only_the_read_that_uses_the_time()
     {
-        await using var cluster = await TestCluster.CreateAsync<Kitchen>(new TestClusterOptions { Replicas = 1 });
+        await using var cluster = await TestCluster.CreateAsync<Kitchen>(new TestClusterOptions { Chain = ChainOptions.Default, Replicas = 1 });
         // On a busy machine, the default timeout could order the first read too.
         await using var client = await HotStuffClient.ConnectAsync(
             new ClientOptions { Genesis = Crypto.Genesis.Load(cluster.GenesisFile), ResendAfter = TimeSpan.FromSeconds(20) });

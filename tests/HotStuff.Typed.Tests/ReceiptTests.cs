@@ -18,7 +18,7 @@ public sealed class ReceiptTests
     public async Task An_auditor_reads_a_payment_and_a_balance_from_their_receipts()
     {
         using var directory = new TemporaryDirectory();
-        await using var cluster = await TestCluster.CreateAsync<Accounts>(new() { Authorities = ["alpha"] });
+        await using var cluster = await TestCluster.CreateAsync<Accounts>(new() { Chain = ChainOptions.Default, Authorities = ["alpha"] });
         var genesis = Genesis.Load(cluster.GenesisFile);
         var alpha = new TypedClient(cluster.As("alpha"));
         await alpha.SendAsync(new Open("a"));

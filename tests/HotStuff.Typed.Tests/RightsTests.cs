@@ -1,3 +1,4 @@
+using HotStuff.Crypto;
 using HotStuff.Typed.Tests.Members;
 
 namespace HotStuff.Typed.Tests;
@@ -32,7 +33,7 @@ public sealed class RightsTests
     [Trait("Run", "long")]
     public async Task On_replicas_a_hostile_member_achieves_nothing_and_a_version_begins()
     {
-        await using var cluster = await TestCluster.CreateAsync<Accounts>(new() { Authorities = ["alpha", "beta", "gamma"] });
+        await using var cluster = await TestCluster.CreateAsync<Accounts>(new() { Chain = ChainOptions.Default, Authorities = ["alpha", "beta", "gamma"] });
         var alpha = cluster.As("alpha");
 
         await PlayAsync(alpha, cluster.As("beta"), cluster.As("gamma"));
@@ -49,7 +50,7 @@ public sealed class RightsTests
     [Trait("Run", "long")]
     public async Task Timers_run_on_an_idle_cluster_with_authorities()
     {
-        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Replicas = 1, Authorities = ["alpha"] });
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Chain = ChainOptions.Default, Replicas = 1, Authorities = ["alpha"] });
         var shop = new TypedClient(cluster.As("alpha"));
         await shop.SendAsync(new Old.Stock("tea", 1));
         await shop.SendAsync(new Old.Hold("tea", 1));

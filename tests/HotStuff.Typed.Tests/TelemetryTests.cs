@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using HotStuff.Crypto;
 using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
@@ -16,6 +17,7 @@ public sealed class TelemetryTests
         using var listener = Listen(trace, spans);
         await using var cluster = await TestCluster.CreateAsync<Till>(new()
         {
+            Chain = ChainOptions.Default,
             Configure = (replica, host) => host.Configuration["HotStuff:Traces:Enabled"] = replica < 3 ? "on" : "off",
         });
         await using var web = await WebHost.StartAsync(
@@ -62,7 +64,7 @@ public sealed class TelemetryTests
     [Fact]
     public async Task Commands_queries_and_timers_are_counted_by_declared_name_and_outcome()
     {
-        await using var cluster = await TestCluster.CreateAsync<CountedTill>(new() { Replicas = 1, Authorities = ["bank"] });
+        await using var cluster = await TestCluster.CreateAsync<CountedTill>(new() { Chain = ChainOptions.Default, Replicas = 1, Authorities = ["bank"] });
         var client = cluster.As("bank");
         var till = new TypedClient(client);
         var reader = new TypedClient(cluster.As("bank", rights: ClientRights.Read));

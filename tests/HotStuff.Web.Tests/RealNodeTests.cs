@@ -15,7 +15,7 @@ public sealed class RealNodeTests
     [Fact]
     public async Task A_command_over_HTTP_is_executed_and_everything_shows_it()
     {
-        var (genesis, keys) = KeyGenerator.Generate("single", 1, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits());
+        var (genesis, keys) = KeyGenerator.Create("single", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);
         using var signer = keys[0].CreateSigner();
         var settings = NodeSettings.From(ConfigurationFactory.ParseString("hotstuff { log-level = off, durability = memory, ops.enabled = off, http.gateway = on }")
             .WithFallback(NodeConfiguration.Reference));
@@ -41,8 +41,8 @@ public sealed class RealNodeTests
     [Fact]
     public async Task A_caller_with_a_receipt_need_not_trust_the_node()
     {
-        var (genesis, keys) = KeyGenerator.Generate(
-            "single", 1, signedCommands: true, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits { SnapshotBlocks = 16 });
+        var (genesis, keys) = KeyGenerator.Create(
+            "single", 1, new() { Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 16 } }, PortPlan.From(FreePorts.BasePort(1)).Local);
         using var signer = keys[0].CreateSigner();
         const string Settings = "hotstuff { log-level = off, durability = memory, ops.enabled = off, http.gateway = on }";
         var settings = NodeSettings.From(ConfigurationFactory.ParseString(Settings).WithFallback(NodeConfiguration.Reference));

@@ -13,8 +13,8 @@ internal static class SampleNode
     // Most tests only need an ActorSystem that has not terminated.
     private static readonly ActorSystem Shared = FakeNode.CreateSystem();
 
-    private static readonly Genesis Chain = KeyGenerator.Generate(
-        "fake", 4, PortPlan.From(23_000).Local, new ProtocolLimits { MaxCommandBytes = 2000 }, leaders: "round-robin").Genesis;
+    private static readonly Genesis Chain = KeyGenerator.Create(
+        "fake", 4, new() { Limits = ChainOptions.Default.Limits with { MaxCommandBytes = 2000 }, Leaders = "round-robin" }, PortPlan.From(23_000).Local).Genesis;
 
     public static FakeNode Create() => new(Chain, Shared)
     {

@@ -23,10 +23,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         string chain = "test",
         ProtocolLimits? limits = null,
         Func<ClientListenerOptions, ClientListenerOptions>? configure = null,
-        bool isSigned = false,
+        bool isSigned = true,
         int size = 4)
     {
-        var (genesis, keys) = KeyGenerator.Generate(chain, size, isSigned, limits: limits);
+        var (genesis, keys) = isSigned
+            ? KeyGenerator.Create(chain, size, new() { Limits = limits ?? ChainOptions.Default.Limits })
+            : UnsignedChain.Generate(chain, size, limits);
         var cluster = new FakeCluster(genesis);
         foreach (var key in keys)
         {
@@ -135,4 +137,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             Address = new ReplicaAddress("127.0.0.1", validator.Address.Ports with { Client = port(i) }),
         }));
+}
+
+/// <summary>Chains of data format 1, whose clients do not sign their commands.</summary>
+internal static class UnsignedChain
+{
+    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
+        string chain, int size, ProtocolLimits? limits, Func<int, ReplicaAddress>? address = null) => KeyGenerator.Generate(
+        chain, size, signedCommands: false, address, limits is null ? null : limits with { PagedCheckpoints = false, TypedFormat = 1 });
 }

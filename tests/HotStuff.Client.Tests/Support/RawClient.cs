@@ -16,6 +16,7 @@ internal sealed class RawClient : IDisposable
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private ReadOnlySequence<byte> _unread;
+    private (ChainId Chain, ClientSigner Signer)? _session;
 
     public ClientId ClientId { get; private set; } = new((UInt128)Interlocked.Increment(ref _lastId));
 
@@ -46,10 +47,28 @@ internal sealed class RawClient : IDisposable
         return client;
     }
 
-    /// <summary>Connects to a replica whose clients sign their commands, and opens a session.</summary>
-    public static async Task<RawClient> OpenAsync(ClientListener listener, ReplicaId replica, ChainId chain, ClientSigner signer)
+    /// <summary>Connects to replica 0, and completes the handshake of the cluster's kind of chain.</summary>
+    public static async Task<RawClient> GreetAsync(FakeCluster cluster, string from = "127.0.0.1")
     {
-        var client = await ConnectAsync(listener);
+        var (listener, chain) = (cluster[0].Listener, cluster.Genesis.ChainId);
+        if (!cluster.Genesis.Limits.SignedCommands)
+            return await GreetAsync(listener, chain, from);
+        var signer = ClientSigner.Create(chain, Height.Genesis);
+        var client = await OpenAsync(listener, cluster[0].Replica, chain, signer, from);
+        client._session = (chain, signer);
+
+        // OpenSession has no response, but a replica handles a connection's frames in order.
+        await client.SendAsync(FrameType.StatusRequest, new StatusRequest());
+        Assert.Equal(FrameType.StatusReply, (await client.ReceiveAsync())?.Type);
+        await Eventually.Holds(() => listener.BytesQueued == 0, "the response to be counted as sent");
+        return client;
+    }
+
+    /// <summary>Connects to a replica whose clients sign their commands, and opens a session.</summary>
+    public static async Task<RawClient> OpenAsync(
+        ClientListener listener, ReplicaId replica, ChainId chain, ClientSigner signer, string from = "127.0.0.1")
+    {
+        var client = await ConnectAsync(listener, from);
         var nonce = await client.GreetSignedAsync(chain);
         await client.SendAsync(FrameType.OpenSession, Open(replica, chain, signer, nonce));
         (client.Signer, client.ClientId) = (signer, signer.Client);
@@ -59,12 +78,7 @@ internal sealed class RawClient : IDisposable
     /// <summary>Sends the Hello of a client that signs its commands, and returns the replica's nonce.</summary>
     public async Task<ByteString> GreetSignedAsync(ChainId chain)
     {
-        await SendAsync(FrameType.Hello, new Hello
-        {
-            ProtocolVersion = Frame.SignedProtocolVersion,
-            ChainId = WireValues.ToWire(chain),
-            Nonce = ConnectionStatements.NewNonce(HostRuntime.Default),
-        });
+        await SendAsync(FrameType.Hello, SignedHello(chain));
         var (type, message) = (await ReceiveAsync())!.Value;
         Assert.Equal(FrameType.Signed, type);
         return Welcome.Parser.ParseFrom(Signed.Parser.ParseFrom(message).Message).Nonce;
@@ -91,8 +105,15 @@ internal sealed class RawClient : IDisposable
         ClientId = WireValues.ToWire(ClientId),
     };
 
-    public CommandSegment Segment(long first, params byte[][] commands) =>
-        CommandSegment.Create(ClientId, first, commands.Select(command => (ReadOnlyMemory<byte>)command).ToArray());
+    public Hello Hello(Genesis genesis) => genesis.Limits.SignedCommands ? SignedHello(genesis.ChainId) : Hello(genesis.ChainId);
+
+    public CommandSegment Segment(long first, params byte[][] commands)
+    {
+        var batch = commands.Select(command => (ReadOnlyMemory<byte>)command).ToArray();
+        return _session is var (chain, signer)
+            ? CommandSegment.Create(chain, signer, first, new Height(1_000_000), batch)
+            : CommandSegment.Create(ClientId, first, batch);
+    }
 
     public Task SendAsync(FrameType type, IMessage message) => SendAsync(Encode(type, message));
 
@@ -152,5 +173,16 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    public void Dispose() => _socket.Dispose();
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _session?.Signer.Dispose();
+    }
+
+    private static Hello SignedHello(ChainId chain) => new()
+    {
+        ProtocolVersion = Frame.SignedProtocolVersion,
+        ChainId = WireValues.ToWire(chain),
+        Nonce = ConnectionStatements.NewNonce(HostRuntime.Default),
+    };
 }

@@ -11,7 +11,7 @@ public sealed class AddressAnnouncerTests
     [Fact]
     public async Task The_announcer_keeps_retrying_and_stops_cleanly_when_the_epoch_file_is_missing()
     {
-        var (genesis, keys) = KeyGenerator.Generate("test", 4);
+        var (genesis, keys) = KeyGenerator.Create("test", 4);
         using var attempts = new SemaphoreSlim(0);
         using var stop = new CancellationTokenSource();
         var options = new ClientOptions { Genesis = genesis, EpochFile = "/nowhere/next.json", TimeProvider = new Haste() };

@@ -7,10 +7,10 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>The keys of a chain of four with the defaults of keygen, for drafts and reports that need no running node.</summary>
 internal static class DraftingChain
 {
-    public static readonly ProtocolLimits Limits = new() { BatchDigests = true, PagedCheckpoints = true, TypedFormat = 2 };
+    public static readonly ProtocolLimits Limits = ChainOptions.Default.Limits;
 
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain =
-        KeyGenerator.Generate("drafts", 4, limits: Limits, protocol: "hotstuff2");
+        KeyGenerator.Create("drafts", 4);
 
     public static readonly EpochConfiguration Current = EpochConfiguration.Of(Chain.Genesis);
 

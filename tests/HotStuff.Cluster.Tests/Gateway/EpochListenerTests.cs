@@ -27,7 +27,7 @@ public sealed class EpochListenerTests
     {
         await using var cluster = await FakeCluster.StartAsync();
         var listener = cluster[0].Listener;
-        using var bad = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var bad = await RawClient.GreetAsync(cluster);
 
         await bad.SendAsync(what switch
         {
@@ -46,7 +46,7 @@ public sealed class EpochListenerTests
     {
         await using var cluster = await FakeCluster.StartAsync();
         cluster[0].OnProposed = _ => throw new InvalidOperationException("nothing of this is an epoch");
-        using var client = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+        using var client = await RawClient.GreetAsync(cluster);
         var chain = EpochChain.Of(cluster.Genesis);
         var change = (await cluster.NextAsync(chain, [0, 1, 2, 3])).Since(Epoch.Genesis).Single().Change;
         var garbage = EpochChange.Create(new Epoch(1), new byte[1000]);
@@ -83,7 +83,7 @@ public sealed class EpochListenerTests
         for (var epoch = 1; epoch <= 3; epoch++)
             chain = await cluster.NextAsync(chain, [0, 1, 2, 3]);
         cluster[0].Enter(chain);
-        using var client = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+        using var client = await RawClient.GreetAsync(cluster);
 
         foreach (var (since, count) in new[] { (0UL, 3), (2UL, 1), (3UL, 0), (ulong.MaxValue, 0) })
         {

@@ -25,7 +25,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     public GatewayRightsTests()
     {
         (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
-        (_genesis, var keys) = KeyGenerator.Generate("rights", 4);
+        (_genesis, var keys) = KeyGenerator.Create("rights", 4);
         _replica = keys[0].CreateSigner();
         _session = ClientSigner.Create(_genesis.ChainId, Height.Genesis);
         _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(_genesis.ChainId, _replica, 100, 1 << 20, _ => null!).Convert() with

@@ -3,10 +3,15 @@ using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-public sealed class ListenerTests
+public sealed class DefaultChainListenerTests() : ListenerTests(isSigned: true);
+
+public sealed class UnsignedListenerTests() : ListenerTests(isSigned: false);
+
+public abstract class ListenerTests(bool isSigned)
 {
     // A burst of this size quickly fills the operating system's buffers.
     private const int Burst = 20;
@@ -34,10 +39,10 @@ public sealed class ListenerTests
     [MemberData(nameof(Malformed))]
     public async Task A_malformed_frame_closes_only_its_connection(string what, ClientDisconnect reason)
     {
-        await using var cluster = await FakeCluster.StartAsync();
+        await using var cluster = await StartAsync();
         var listener = cluster[0].Listener;
-        using var good = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
-        using var bad = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var good = await RawClient.GreetAsync(cluster);
+        using var bad = await RawClient.GreetAsync(cluster);
 
         await bad.SendAsync(Bytes(what, bad, cluster.ListenerOptions(0)));
         await bad.EndAsync();
@@ -53,9 +58,9 @@ public sealed class ListenerTests
     [Fact]
     public async Task A_segment_beyond_the_limits_is_rejected_and_the_connection_stays()
     {
-        await using var cluster = await FakeCluster.StartAsync(
-            limits: new ProtocolLimits { MaxCommandBytes = 10 }, configure: options => options with { MaxSegmentCommands = 3 });
-        using var client = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+        await using var cluster = await StartAsync(
+            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { MaxSegmentCommands = 3 });
+        using var client = await RawClient.GreetAsync(cluster);
 
         foreach (var segment in new[] { client.Segment(5, Command, new byte[11]), client.Segment(5, Command, Command, Command, Command) })
         {
@@ -73,7 +78,7 @@ public sealed class ListenerTests
     [Fact]
     public async Task Nothing_counts_before_a_hello()
     {
-        await using var cluster = await FakeCluster.StartAsync();
+        await using var cluster = await StartAsync();
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);
 
         await client.SendAsync(client.Segment(1, Command));
@@ -86,10 +91,10 @@ public sealed class ListenerTests
     public async Task A_connection_without_a_hello_ends_in_time()
     {
         var time = new ManualTime();
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { TimeProvider = time });
+        await using var cluster = await StartAsync(configure: options => options with { TimeProvider = time });
         var listener = cluster[0].Listener;
         using var silent = await RawClient.ConnectAsync(listener);
-        using var greeted = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var greeted = await RawClient.GreetAsync(cluster);
         await Eventually.Holds(() => listener.Connections == 2, "two connections");
 
         time.Advance(TimeSpan.FromSeconds(6));
@@ -103,9 +108,9 @@ public sealed class ListenerTests
     [Fact]
     public async Task Another_version_of_the_protocol_is_refused()
     {
-        await using var cluster = await FakeCluster.StartAsync();
+        await using var cluster = await StartAsync();
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);
-        var hello = client.Hello(cluster.Genesis.ChainId);
+        var hello = client.Hello(cluster.Genesis);
         hello.ProtocolVersion = 99;
 
         await client.SendAsync(FrameType.Hello, hello);
@@ -118,17 +123,17 @@ public sealed class ListenerTests
     [Fact]
     public async Task Connections_beyond_the_allowed_ones_are_refused_while_all_are_busy()
     {
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxConnections = 2 });
+        await using var cluster = await StartAsync(configure: options => options with { MaxConnections = 2 });
         (cluster[0].Releases, cluster[0].Replies) = (false, false);
         var listener = cluster[0].Listener;
-        using var first = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
-        using var second = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var first = await RawClient.GreetAsync(cluster);
+        using var second = await RawClient.GreetAsync(cluster);
         await first.SendAsync(first.Segment(1, Command));
         await second.SendAsync(second.Segment(1, Command));
         await Eventually.Holds(() => cluster[0].Received.Count == 2, "both to wait for an answer");
         using var third = await RawClient.ConnectAsync(listener);
 
-        await third.SendAsync(FrameType.Hello, third.Hello(cluster.Genesis.ChainId));
+        await third.SendAsync(FrameType.Hello, third.Hello(cluster.Genesis));
 
         var refused = Refused.Parser.ParseFrom((await third.ReceiveAsync())!.Value.Message);
         Assert.Equal(Refused.Types.Reason.TooManyConnections, refused.Reason);
@@ -139,17 +144,17 @@ public sealed class ListenerTests
     public async Task A_port_full_of_silent_connections_lets_clients_in_and_ends_the_one_idle_the_longest()
     {
         var time = new ManualTime();
-        await using var cluster = await FakeCluster.StartAsync(
+        await using var cluster = await StartAsync(
             configure: options => options with { MaxConnections = 2, TimeProvider = time });
         var listener = cluster[0].Listener;
-        using var active = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
-        using var silent = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var active = await RawClient.GreetAsync(cluster);
+        using var silent = await RawClient.GreetAsync(cluster);
         time.Advance(TimeSpan.FromSeconds(2));
         await active.SendAsync(active.Segment(1, Command));
         Assert.Equal(FrameType.Replies, (await active.ReceiveAsync())?.Type);
         time.Advance(TimeSpan.FromSeconds(2));
 
-        using var client = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var client = await RawClient.GreetAsync(cluster);
 
         Assert.Null(await silent.ReceiveAsync());
         await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.MadeRoom) == 1, "the end to be counted");
@@ -165,25 +170,25 @@ public sealed class ListenerTests
     {
         const string Elsewhere = "127.0.0.2";
         var time = new ManualTime();
-        await using var cluster = await FakeCluster.StartAsync(
+        await using var cluster = await StartAsync(
             configure: options => options with { MaxConnections = 4, TimeProvider = time });
         (cluster[0].Releases, cluster[0].Replies) = (false, false);
-        var (listener, chain) = (cluster[0].Listener, cluster.Genesis.ChainId);
+        var listener = cluster[0].Listener;
         var busy = new List<RawClient>();
         for (var i = 1; i <= 4; i++)
         {
-            busy.Add(await RawClient.GreetAsync(listener, chain));
+            busy.Add(await RawClient.GreetAsync(cluster));
             await busy[^1].SendAsync(busy[^1].Segment(1, Command));
             await Eventually.Holds(() => cluster[0].Received.Count == i, "the commands");
             time.Advance(TimeSpan.FromSeconds(1));
         }
 
-        using var other = await RawClient.GreetAsync(listener, chain, Elsewhere);
+        using var other = await RawClient.GreetAsync(cluster, Elsewhere);
 
         Assert.Null(await busy[0].ReceiveAsync());
         time.Advance(TimeSpan.FromMinutes(1));
         using var further = await RawClient.ConnectAsync(listener);
-        await further.SendAsync(FrameType.Hello, further.Hello(chain));
+        await further.SendAsync(FrameType.Hello, further.Hello(cluster.Genesis));
         Assert.Equal(FrameType.Refused, (await further.ReceiveAsync())?.Type);
         await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.MadeRoom) == 1, "the end to be counted");
         busy.ForEach(client => client.Dispose());
@@ -192,9 +197,9 @@ public sealed class ListenerTests
     [Fact]
     public async Task A_client_that_does_not_read_is_disconnected()
     {
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxQueuedBytes = 256 * 1024 });
+        await using var cluster = await StartAsync(configure: options => options with { MaxQueuedBytes = 256 * 1024 });
         var listener = cluster[0].Listener;
-        using var slow = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var slow = await RawClient.GreetAsync(cluster);
         var results = Results.Of(slow.Segment(1, new byte[64 * 1024]), command => command);
 
         await Eventually.Holds(
@@ -212,10 +217,10 @@ public sealed class ListenerTests
     public async Task A_client_that_takes_nothing_for_half_a_minute_is_disconnected()
     {
         var time = new ManualTime();
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { TimeProvider = time });
+        await using var cluster = await StartAsync(configure: options => options with { TimeProvider = time });
         var listener = cluster[0].Listener;
-        using var slow = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
-        using var idle = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var slow = await RawClient.GreetAsync(cluster);
+        using var idle = await RawClient.GreetAsync(cluster);
         var results = Results.Of(slow.Segment(1, new byte[60 * 1024]), command => command);
         for (var i = 0; i < 400; i++)
             cluster[0].Reply(slow.ClientId, results);
@@ -236,10 +241,10 @@ public sealed class ListenerTests
     public async Task The_total_send_queue_is_bounded_and_the_slowest_client_is_disconnected_first()
     {
         const int Most = 16 * 1024 * 1024;
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxQueuedBytesInAll = Most });
+        await using var cluster = await StartAsync(configure: options => options with { MaxQueuedBytesInAll = Most });
         var listener = cluster[0].Listener;
-        using var slower = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
-        using var slow = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+        using var slower = await RawClient.GreetAsync(cluster);
+        using var slow = await RawClient.GreetAsync(cluster);
         var results = Results.Of(slow.Segment(1, new byte[60 * 1024]), command => command);
         for (var i = 0; i < 100; i++)
             cluster[0].Reply(slow.ClientId, results);
@@ -261,9 +266,9 @@ public sealed class ListenerTests
     [Fact]
     public async Task A_connection_is_read_no_further_than_its_window_until_segments_are_released()
     {
-        await using var cluster = await FakeCluster.StartAsync(limits: new ProtocolLimits { ClientWindow = 4 });
+        await using var cluster = await StartAsync(limits: ChainOptions.Default.Limits with { ClientWindow = 4 });
         cluster[0].Releases = false;
-        using var client = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+        using var client = await RawClient.GreetAsync(cluster);
         for (var first = 1; first <= 9; first += 2)
             await client.SendAsync(client.Segment(first, Command, Command));
 
@@ -279,6 +284,9 @@ public sealed class ListenerTests
             Assert.Equal(3 + released, cluster[0].Received.Count);
         }
     }
+
+    private Task<FakeCluster> StartAsync(ProtocolLimits? limits = null, Func<ClientListenerOptions, ClientListenerOptions>? configure = null) =>
+        FakeCluster.StartAsync(limits: limits, configure: configure, isSigned: isSigned);
 
     private static byte[] Bytes(string what, RawClient client, ClientListenerOptions options)
     {

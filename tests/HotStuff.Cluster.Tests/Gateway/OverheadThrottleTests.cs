@@ -3,6 +3,7 @@ using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -16,9 +17,9 @@ public sealed class OverheadThrottleTests
     {
         var time = new ManualTime();
         await using var cluster = await FakeCluster.StartAsync(
-            limits: new ProtocolLimits { MaxCommandBytes = 10 }, configure: options => options with { TimeProvider = time });
-        using var flooder = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
-        using var other = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { TimeProvider = time });
+        using var flooder = await RawClient.GreetAsync(cluster);
+        using var other = await RawClient.GreetAsync(cluster);
         var oversized = new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(flooder.Segment(1, new byte[11]).Encoded.Span) };
         var request = kind == "status"
             ? RawClient.Encode(FrameType.StatusRequest, new StatusRequest())

@@ -26,9 +26,9 @@ public sealed class UnreadAnswersTests
         cluster[0].OnQuery = _ => (new Height(7), answer);
         var chain = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);
         cluster[0].Enter(chain);
-        using var client = await RawClient.GreetAsync(cluster[0].Listener, cluster.Genesis.ChainId);
+        using var client = await RawClient.GreetAsync(cluster);
         var (type, question, expected) = kind == "queries"
-            ? (FrameType.QueryRequest, (IMessage)new QueryRequest { Id = 1 }, FrameType.QueryReply)
+            ? (FrameType.QueryRequest, (IMessage)new QueryRequest { Id = 1 }, FrameType.Signed)
             : (FrameType.HandoversRequest, new HandoversRequest(), FrameType.Handovers);
         await client.SendAsync(type, question);
         var first = (await client.ReceiveAsync())!.Value;
@@ -55,7 +55,7 @@ public sealed class UnreadAnswersTests
         {
             if (ended == 3)
                 time.Advance(TimeSpan.FromMinutes(1));
-            using var mute = await RawClient.GreetAsync(listener, cluster.Genesis.ChainId);
+            using var mute = await RawClient.GreetAsync(cluster);
             cluster[0].Reply(mute.ClientId, Results.Of(mute.Segment(1, new byte[2000]), command => command));
             await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.SlowReader) == ended && listener.Connections == 0, "its end");
         }

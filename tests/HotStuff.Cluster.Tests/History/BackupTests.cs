@@ -53,7 +53,7 @@ public sealed class BackupTests(RecordedChain chain)
     [Fact]
     public void A_backup_of_another_chain_and_another_kind_of_file_are_named_as_such()
     {
-        var other = KeyGenerator.Generate("other", 4, signedCommands: true, PortPlan.From(20_000).Local, new ProtocolLimits()).Genesis;
+        var other = KeyGenerator.Create("other", 4, address: PortPlan.From(20_000).Local).Genesis;
         using var file = File.OpenRead(chain.PathOf("full"));
 
         Assert.Contains("is of chain", Assert.Throws<StoreException>(() => new Backup(file, "b", other)).Message, StringComparison.Ordinal);

@@ -13,8 +13,7 @@ internal sealed class ForkedChain
 {
     public ForkedChain()
     {
-        var limits = new ProtocolLimits { BatchDigests = true, PagedCheckpoints = true, TypedFormat = 2 };
-        (Genesis, var keys) = KeyGenerator.Generate("forked", 4, limits: limits, protocol: "hotstuff2");
+        (Genesis, var keys) = KeyGenerator.Create("forked", 4);
         Signers = [.. keys.Select(key => key.CreateSigner())];
         First = EpochChain.Of(Genesis);
         while (Lost.Count < 12)

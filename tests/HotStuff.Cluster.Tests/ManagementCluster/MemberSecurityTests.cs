@@ -10,7 +10,7 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>Admission to the management cluster, with all callers treated as remote.</summary>
 public sealed class MemberSecurityTests : IDisposable
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("members", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("members", 4);
     private static readonly IdentityKeys Identities = new(Chain.Genesis);
     private static readonly Address Anywhere = new("tcp", "ops", "127.0.0.1", 1);
     private static readonly MemberSecret Secret = new("correct-horse-battery-staple");
@@ -37,7 +37,7 @@ public sealed class MemberSecurityTests : IDisposable
         Assert.False(await MeetAsync(Seed(new MemberSecret("another-secret-of-16")), Replica(3, Secret)));
         Assert.False(await MeetAsync(Seed(null), Replica(3, Secret)));
         Assert.False(await MeetAsync(Replica(1), Seed(Secret)));
-        var other = KeyGenerator.Generate("members", 4).Keys[1].CreateSigner();
+        var other = KeyGenerator.Create("members", 4).Keys[1].CreateSigner();
         Assert.False(await MeetAsync(Of(() => other, null), Replica(3, Secret)));
     }
 

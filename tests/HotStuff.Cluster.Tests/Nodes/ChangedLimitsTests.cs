@@ -10,7 +10,7 @@ public sealed class ChangedLimitsTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
 
-    private static readonly ProtocolLimits Small = Samples.Limits with { MaxBlockBytes = 8 * 1024, SnapshotBlocks = 16 };
+    private static readonly ProtocolLimits Small = TestNodes.Limits with { MaxBlockBytes = 8 * 1024, SnapshotBlocks = 16 };
     private static readonly ProtocolLimits Large =
         Small with { MaxBlockBytes = 1024 * 1024, MaxCommandBytes = 600_000, MaxBlockCommands = 500, ClientWindow = 64 };
 

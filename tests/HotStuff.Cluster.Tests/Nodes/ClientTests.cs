@@ -56,7 +56,7 @@ public sealed class ClientTests
     [Fact]
     public async Task A_session_that_made_room_for_others_is_renewed_and_nothing_runs_twice()
     {
-        await using var nodes = await StartAsync(signed: true, limits: Samples.Limits with { MaxSessions = 2 });
+        await using var nodes = await StartAsync(signed: true, limits: TestNodes.Limits with { MaxSessions = 2 });
         await using var client = await nodes.ConnectAsync();
         await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));
         for (var i = 0; i < 3; i++)
@@ -73,7 +73,7 @@ public sealed class ClientTests
 
     private static async Task<TestNodes> StartAsync(bool signed, Func<IStateMachine>? machine = null, ProtocolLimits? limits = null)
     {
-        var nodes = new TestNodes(4, limits ?? Samples.Limits with { MaxBlockBytes = 64 * 1024, MaxCommandBytes = 2048, MaxBlockCommands = 2000 }, signed);
+        var nodes = new TestNodes(4, limits ?? TestNodes.Limits with { MaxBlockBytes = 64 * 1024, MaxCommandBytes = 2048, MaxBlockCommands = 2000 }, signed);
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, machine: machine?.Invoke());
         return nodes;

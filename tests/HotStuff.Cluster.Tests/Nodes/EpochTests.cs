@@ -187,7 +187,7 @@ public sealed class EpochTests
     [Trait("Run", "long")]
     public async Task A_replica_that_joined_later_and_lost_its_disk_comes_back_when_the_first_blocks_are_pruned()
     {
-        await using var nodes = new TestNodes(4, Samples.Limits with { SnapshotBlocks = 16 }) { Tls = TlsMode.Required };
+        await using var nodes = new TestNodes(4, TestNodes.Limits with { SnapshotBlocks = 16 }) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, Settings);
         await using var client = await nodes.ConnectAsync();
@@ -235,7 +235,7 @@ public sealed class EpochTests
 
         Assert.Equal([node.Self], node.Approve(next, "next.json").Approved.ApprovedBy(present));
         Assert.Equal("next.json: it is for epoch 2, and epoch 1 comes next", NotApproved(node, Crypto.NextEpoch.Draft(next.Configuration)));
-        var other = Crypto.EpochConfiguration.Of(Crypto.KeyGenerator.Generate("other", 1).Genesis);
+        var other = Crypto.EpochConfiguration.Of(Crypto.KeyGenerator.Create("other", 1).Genesis);
         Assert.Contains("it is for the chain other", NotApproved(node, Crypto.NextEpoch.Draft(other)), StringComparison.Ordinal);
         Assert.Contains(
             "supports the state machine's rules up to version 1",

@@ -54,7 +54,7 @@ public sealed class ObserverNodeTests
     [Fact]
     public void The_first_observer_waits_for_validators_with_an_older_binary()
     {
-        var first = EpochConfiguration.Of(KeyGenerator.Generate("test", 4).Genesis);
+        var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
         var next = NextEpoch.DraftWithObservers(first, new MemberChanges { Added = 1, AddsObservers = true }.Make(first).Observers);
         var upgraded = new NodeStatus
         {

@@ -9,7 +9,7 @@ namespace HotStuff.Cluster.Tests;
 public sealed class RecoveryTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
-    private static readonly ProtocolLimits FewBlocks = Samples.Limits with { SnapshotBlocks = 16 };
+    private static readonly ProtocolLimits FewBlocks = TestNodes.Limits with { SnapshotBlocks = 16 };
 
     [Theory]
     [InlineData(true)]

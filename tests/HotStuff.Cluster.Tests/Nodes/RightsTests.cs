@@ -143,7 +143,7 @@ public sealed class RightsTests : IDisposable
     [Fact]
     public async Task Beyond_the_budget_callers_are_denied_without_a_block_and_clients_with_rights_are_served()
     {
-        await using var nodes = new TestNodes(1, Limits with { MaxSessions = 3, TypedFormat = 2 });
+        await using var nodes = new TestNodes(1, Limits with { MaxSessions = 3 });
         await nodes.StartAsync(0);
         var put = KeyValueCommand.Put("a"u8, "x"u8);
         const int Budget = DenialBudget.MaxBytesPerAddress / DenialBudget.BatchOverhead;
@@ -189,7 +189,7 @@ public sealed class RightsTests : IDisposable
         Assert.Equal((ClientFailure.Denied, mayRun), (denied.Reason, denied.MayHaveRun));
     }
 
-    private ProtocolLimits Limits => Samples.Limits with { Authorities = new ClientAuthorities([_authority.ToString()]) };
+    private ProtocolLimits Limits => TestNodes.Limits with { Authorities = new ClientAuthorities([_authority.ToString()]) };
 
     private static async Task<TestNodes> StartAsync(ProtocolLimits limits)
     {

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>Real nodes with their states in memory and on disk.</summary>
 public sealed class StatesOnDiskTests
 {
-    private static readonly ProtocolLimits Whole = Samples.Limits with { SnapshotBlocks = 16 };
+    private static readonly ProtocolLimits Whole = TestNodes.Limits with { SnapshotBlocks = 16, PagedCheckpoints = false };
 
     [Fact]
     public async Task A_running_chain_moves_to_the_disk_replica_by_replica_and_then_to_pages_and_back()

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using HotStuff.Client;
+using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -16,11 +17,16 @@ internal sealed class TestNodes : IAsyncDisposable
     public TestNodes(int replicas, ProtocolLimits? limits = null, bool signedCommands = true, string signatures = "ed25519")
     {
         _ports = PortPlan.From(FreePorts.BasePort(2 * replicas));
-        (Genesis, var keys) = KeyGenerator.Generate(
-            "nodes", replicas, signedCommands, _ports.Local, limits ?? Samples.Limits, signatures: signatures);
+        (Genesis, var keys) = signedCommands
+            ? KeyGenerator.Create("nodes", replicas, new() { Limits = limits ?? Limits, Signatures = signatures }, _ports.Local)
+            : UnsignedChain.Generate("nodes", replicas, limits ?? Limits, _ports.Local);
         _keys = [.. keys];
         Directory = System.IO.Directory.CreateTempSubdirectory("hotstuff-nodes-").FullName;
     }
+
+    /// <summary>The default chain, with small blocks.</summary>
+    public static ProtocolLimits Limits { get; } =
+        ChainOptions.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 4096, MaxCommandBytes = 512 };
 
     public Genesis Genesis { get; }
 

@@ -5,7 +5,7 @@ namespace HotStuff.Configuration.Tests;
 /// <summary>Operators make the share keys of a next epoch.</summary>
 public sealed class EpochCeremonyTests : IDisposable
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First = KeyGenerator.Generate("test", 4, signatures: "bls");
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First = KeyGenerator.Create("test", 4, new() { Signatures = "bls" });
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(First.Genesis);
     private static readonly EpochPlan Replacement = Replace(3);
     private static readonly EpochPlan Refresh = EpochPlan.Of(NextEpoch.Draft(Current).Configuration, [], refresh: true);
@@ -73,7 +73,7 @@ public sealed class EpochCeremonyTests : IDisposable
     [Fact]
     public void A_refresh_of_another_group_key_is_refused()
     {
-        var other = KeyGenerator.Generate("test", 4, signatures: "bls").Genesis;
+        var other = KeyGenerator.Create("test", 4, new() { Signatures = "bls" }).Genesis;
         var plan = new EpochPlan(Refresh.Terms with { Commitments = other.Commitments });
 
         var message = Assert.Throws<ConfigurationProblemException>(() => CeremonyState.New(plan, new ReplicaId(1), First.Keys[1])).Message;
@@ -83,7 +83,7 @@ public sealed class EpochCeremonyTests : IDisposable
     [Fact]
     public void Taking_part_for_an_existing_replica_requires_its_identity_key()
     {
-        var impostor = KeyGenerator.Generate("test", 4, signatures: "bls").Keys[1];
+        var impostor = KeyGenerator.Create("test", 4, new() { Signatures = "bls" }).Keys[1];
         Assert.Equal(
             "the identity key is not that of r1 in epoch 1", Refused(() => CeremonyState.New(Replacement, new ReplicaId(1), impostor)));
         Assert.Equal(

@@ -27,7 +27,8 @@ internal sealed class TestCeremony
 
     public IEnumerable<CeremonyMessage> Published => _published.Values;
 
-    public static CeremonyTerms Terms(int replicas, string protocol = "chained") => new("ceremony", replicas, protocol, "round-robin", new ProtocolLimits());
+    public static CeremonyTerms Terms(int replicas, string protocol = "hotstuff2") =>
+        new("ceremony", replicas, protocol, "round-robin", ChainOptions.Default.Limits);
 
     /// <summary>Makes a replica publish a different message in that round, or none if the function returns null.</summary>
     public TestCeremony Corrupt<T>(int replica, Func<T, CeremonyBody?> change)

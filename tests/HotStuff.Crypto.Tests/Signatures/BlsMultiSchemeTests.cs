@@ -115,7 +115,7 @@ public sealed class BlsMultiSchemeTests
     [Trait("Run", "long")]
     public void The_largest_committees_keys_fit_a_genesis_file()
     {
-        var largest = KeyGenerator.Generate("large", Committee.MaxSize, signatures: "bls-multi").Genesis;
+        var largest = KeyGenerator.Create("large", Committee.MaxSize, new() { Signatures = "bls-multi" }).Genesis;
         using var directory = new TestDirectory();
         largest.Save(directory.File("genesis.json"));
 

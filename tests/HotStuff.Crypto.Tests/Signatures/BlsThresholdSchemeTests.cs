@@ -50,7 +50,7 @@ public class BlsThresholdSchemeTests
     {
         var genesis = Group.Genesis;
         Assert.Equal(3, genesis.Commitments.Length);
-        Refused("inconsistent with the share key of validator 0", KeyGenerator.Generate("other", 4, signatures: "bls").Genesis.Commitments);
+        Refused("inconsistent with the share key of validator 0", KeyGenerator.Create("other", 4, new() { Signatures = "bls" }).Genesis.Commitments);
         Refused("2; 3 are needed for the threshold of 4 validators", genesis.Commitments.Take(2));
         Refused("invalid: position 1 is not a point of G2", genesis.Commitments.SetItem(1, new string('0', 192)));
         Refused("invalid: position 2 is not a point of G2", genesis.Commitments.SetItem(2, "x"));

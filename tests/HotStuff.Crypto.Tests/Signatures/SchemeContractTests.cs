@@ -56,7 +56,7 @@ public sealed class SchemeContractTests
         var certificate = group.Certificate(0, 1, 2);
 
         Assert.False(group.Genesis.CreateScheme().VerifyCombined(SignedBytes.Vote(group.Genesis.ChainId, TestChain.Statement(4)), certificate));
-        Assert.False(KeyGenerator.Generate("other", 4, signatures: signatures).Genesis.CreateScheme().VerifyCombined(group.Statement, certificate));
+        Assert.False(KeyGenerator.Create("other", 4, new() { Signatures = signatures }).Genesis.CreateScheme().VerifyCombined(group.Statement, certificate));
     }
 
     [Theory]

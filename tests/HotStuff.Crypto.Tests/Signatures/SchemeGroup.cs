@@ -12,7 +12,7 @@ internal sealed class SchemeGroup
 
     private SchemeGroup(string signatures, int replicas)
     {
-        (Genesis, Keys) = KeyGenerator.Generate("scheme", replicas, signatures: signatures);
+        (Genesis, Keys) = KeyGenerator.Create("scheme", replicas, new() { Signatures = signatures });
         _signers = [.. Keys.Select(keys => keys.CreateSigner())];
         Statement = SignedBytes.Vote(Genesis.ChainId, TestChain.Statement(3));
     }

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Experiments;
 
@@ -16,7 +17,7 @@ public sealed class HeadlineTests
         Assert.Contains(rows, row => row.Cluster.Typed);
         Assert.All(rows, row =>
         {
-            Assert.Equal(new ProtocolLimits { PagedCheckpoints = true }, row.Cluster.Limits);
+            Assert.Equal(ChainOptions.Default.Limits, row.Cluster.Limits);
             Assert.Equal("fsync", row.Cluster.Durability);
             Assert.True(row.Cluster.Tls);
             Assert.True(row.Cluster.Operators);

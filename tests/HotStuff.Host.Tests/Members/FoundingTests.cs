@@ -185,7 +185,7 @@ public sealed class FoundingTests : IDisposable
         File.Delete(_owners.Genesis);
         (await _owners.AssembleAsync(Owners.Names, "--sessions", "7")).Succeeded();
         var foreign = _owners.FileOf("beta", "replica-1.key");
-        ReplicaKeyFile.Save(foreign, KeyGenerator.Generate("other", 4).Keys[1]);
+        ReplicaKeyFile.Save(foreign, KeyGenerator.Create("other", 4).Keys[1]);
         var before = await File.ReadAllTextAsync(foreign);
 
         (await _owners.CheckAsync("alpha")).Succeeded();

@@ -52,7 +52,7 @@ public sealed class MemberCeremonyTests : IDisposable
     {
         await _owners.FoundAsync("bls");
         var offer = ChainOffer.Load(_owners.Genesis);
-        var dealt = KeyGenerator.Generate("ledger", 4, signatures: "bls").Genesis;
+        var dealt = KeyGenerator.Create("ledger", 4, new() { Signatures = "bls" }).Genesis;
         var terms = offer.Terms with
         {
             Validators = [.. offer.Terms.Validators.Zip(dealt.Validators, (member, other) => member with { ShareKey = other.ShareKey })],

@@ -16,8 +16,8 @@ public sealed class ObservingMemberTests : IDisposable
     {
         await _owners.CreateAsync("audit", "127.0.0.1", "--authority", "--signatures", signatures, "--base-port", "20000");
         var audit = Member.Load(_owners.MemberFileOf("audit"));
-        var limits = new Consensus.ProtocolLimits { Authorities = new([KeyGenerator.Generate("other", 1).Genesis.Validators[0].IdentityKey]) };
-        var first = EpochConfiguration.Of(KeyGenerator.Generate("test", 4, true, PortPlan.Default.Local, limits, signatures: signatures).Genesis);
+        var limits = ChainOptions.Default.Limits with { Authorities = new([KeyGenerator.Create("other", 1).Genesis.Validators[0].IdentityKey]) };
+        var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4, new() { Limits = limits, Signatures = signatures }, PortPlan.Default.Local).Genesis);
         var joining = new MemberDraft([audit], []) { JoinAsObservers = true };
         var file = _owners.FileOf("audit", "epoch-1.json");
 

@@ -21,7 +21,7 @@ public sealed class BrokenStateMachineTests : IDisposable
     [InlineData(false)]
     public async Task The_log_has_the_exception_and_stack_trace_of_a_state_machine_also_on_replay(bool isSerilog)
     {
-        var (genesis, keys) = KeyGenerator.Generate("broken", 1, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits());
+        var (genesis, keys) = KeyGenerator.Create("broken", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);
         using var signer = keys[0].CreateSigner();
         var settings = NodeSettings.From(ConfigurationFactory
             .ParseString($"hotstuff {{ durability = os, ops.enabled = off, data-directory = \"{_directory.File("data")}\" }}")

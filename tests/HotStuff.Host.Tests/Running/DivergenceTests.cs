@@ -19,7 +19,7 @@ public sealed class DivergenceTests : IDisposable
     [Fact]
     public async Task Status_names_the_replica_that_computed_another_result_and_exits_with_1()
     {
-        var (genesis, keys) = KeyGenerator.Generate("split", 4, PortPlan.From(FreePorts.BasePort(4)).Local, new ProtocolLimits());
+        var (genesis, keys) = KeyGenerator.Create("split", 4, address: PortPlan.From(FreePorts.BasePort(4)).Local);
         genesis.Save(_directory.File("genesis.json"));
         var settings = NodeSettings.From(ConfigurationFactory
             .ParseString("hotstuff { durability = memory, ops.enabled = off, log-level = off }").WithFallback(NodeConfiguration.Reference));

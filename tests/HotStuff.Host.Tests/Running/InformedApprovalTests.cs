@@ -129,7 +129,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
     {
         await StartWithCommandPortAsync();
         var other = Directory.CreateDirectory(_cluster.File("other")).FullName;
-        KeyGenerator.Generate(First.Chain, 1, PortPlan.From(_cluster.BasePort).Local).Genesis.Save(Path.Combine(other, "genesis.json"));
+        KeyGenerator.Create(First.Chain, 1, address: PortPlan.From(_cluster.BasePort).Local).Genesis.Save(Path.Combine(other, "genesis.json"));
 
         var wrong = await HotStuffProcess.RunAsync("pbm", "--dir", other, "hotstuff", "pause");
 

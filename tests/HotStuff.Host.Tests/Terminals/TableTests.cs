@@ -28,7 +28,7 @@ public sealed class TableTests
     [Fact]
     public void The_status_shows_the_rules_of_each_replica_that_has_a_later_version()
     {
-        var validators = KeyGenerator.Generate("test", 2).Genesis.Validators;
+        var validators = KeyGenerator.Create("test", 2).Genesis.Validators;
         var status = new NodeStatus { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = "0.2.0" };
 
         var lines = Lines(StatusTable.Of(validators, [status with { RulesVersion = 1 }, status with { RulesVersion = 2 }]), 160);

@@ -16,7 +16,7 @@ internal sealed class TestChain : IDisposable
 
     public TestChain(int replicas = 1)
     {
-        (Genesis, var keys) = KeyGenerator.Generate("counter", replicas, PortPlan.From(FreePorts.BasePort(replicas)).Local);
+        (Genesis, var keys) = KeyGenerator.Create("counter", replicas, address: PortPlan.From(FreePorts.BasePort(replicas)).Local);
         Genesis.Save(File("genesis.json"));
         foreach (var key in keys)
             ReplicaKeyFile.Save(KeyFile(key.Replica.Index), key);

@@ -10,7 +10,7 @@ namespace HotStuff.Network.Tests;
 /// <summary>Real sockets on loopback, with <see cref="TlsMode.Required"/> where they are to be encrypted.</summary>
 public sealed class ReplicaSecurityTests : IDisposable
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("secure", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("secure", 4);
     private static readonly IdentityKeys Identities = new(Chain.Genesis);
     private static readonly Address Anywhere = new("tcp", "hotstuff", "127.0.0.1", 1);
 
@@ -66,7 +66,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     [Fact]
     public async Task A_replica_with_a_key_that_is_not_known_is_a_stranger()
     {
-        var others = KeyGenerator.Generate("secure", 4).Keys;
+        var others = KeyGenerator.Create("secure", 4).Keys;
         var impostor = new ReplicaSecurity(
             TlsMode.Required,
             Chain.Genesis.ChainId,

@@ -56,7 +56,7 @@ public sealed class CertificateSizeTests
     {
         public static Sizes Of(string signatures, int replicas)
         {
-            var (genesis, keys) = KeyGenerator.Generate("sizes", replicas, signatures: signatures);
+            var (genesis, keys) = KeyGenerator.Create("sizes", replicas, new() { Signatures = signatures });
             var verifier = new MessageVerifier(genesis);
             var said = new VoteStatement(Epoch.Genesis, new View(7), new BlockId(Digest.Of("block"u8)), Phase.Generic);
             var complaint = new ComplaintStatement(Epoch.Genesis, new View(7));

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Crypto;
 using HotStuff.TestKit;
 using HotStuff.Typed;
 
@@ -25,7 +26,8 @@ public sealed class AuctionHouseTests
     [Fact]
     public async Task Bids_continue_while_a_replica_loses_its_disk()
     {
-        await using var cluster = await TestCluster.CreateAsync<AuctionHouse>();
+        await using var cluster = await TestCluster.CreateAsync<AuctionHouse>(
+            new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } });
         var house = new TypedClient(cluster.Client);
         var lot = await house.SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: 3600));
         await cluster.KillAsync(3, loseDisk: true);

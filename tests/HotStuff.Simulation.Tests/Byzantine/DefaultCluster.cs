@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
@@ -14,7 +15,7 @@ internal sealed class DefaultCluster
     {
         Cluster = new SimulatedCluster(
             4,
-            new ReplicaOptions { Limits = new ProtocolLimits { SignedCommands = true, BatchDigests = true }, MempoolBytes = mempoolBytes },
+            new ReplicaOptions { Limits = ChainOptions.Default.Limits, MempoolBytes = mempoolBytes },
             latency: Ms(delayMs),
             protocol: protocol,
             leaders: committee => LeaderElections.Create(LeaderElections.DefaultOf(protocol), committee)!);
