@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
@@ -19,12 +20,13 @@ internal sealed class LargeState : IDisposable
     private const int Measured = 1_000_000;
 
     private static readonly ChainId Chain = new(Digest.Of("large"u8));
-    private static readonly ProtocolLimits Limits = new() { PagedCheckpoints = true };
+    private static readonly ProtocolLimits Limits = ChainOptions.Default.Limits;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-state-");
     private readonly MemoryStore _store = new(Chain);
     private readonly ReplicatedState _state = new(new KeyValueStore(), Limits);
     private readonly StoredState? _stored;
+    private readonly ClientSigner _client = ClientSigner.Create(Chain, Height.Genesis);
     private readonly byte[] _value;
     private long _sequence = 1;
 
@@ -59,6 +61,7 @@ internal sealed class LargeState : IDisposable
 
     public void Dispose()
     {
+        _client.Dispose();
         _stored?.Dispose();
         _store.Dispose();
         _directory.Delete(recursive: true);
@@ -82,9 +85,11 @@ internal sealed class LargeState : IDisposable
         for (var first = 0; first < count; first += BlockCommands)
         {
             var commands = Enumerable.Range(first, Math.Min(BlockCommands, count - first)).Select(i => (ReadOnlyMemory<byte>)command(i));
-            var batch = CommandSegment.Create(new ClientId(1), _sequence, [.. commands]);
+            var batch = CommandSegment.Create(Chain, _client, _sequence, _state.Height.Next, [.. commands]);
             var (height, justify) = (_state.Height.Next, Block.GenesisCertificate(Chain));
-            var block = Block.Create(Chain, Epoch.Genesis, new View(height.Number), height, default, justify, [batch]);
+            var block = Block.Create(
+                Chain, Epoch.Genesis, new View(height.Number), height, DateTimeOffset.UnixEpoch, default, justify, [batch], [],
+                Limits.BatchDigests);
             _sequence += batch.Count;
             var started = Stopwatch.GetTimestamp();
             _state.Execute(block);

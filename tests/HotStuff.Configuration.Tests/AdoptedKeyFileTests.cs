@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using Xunit.Abstractions;
 
 namespace HotStuff.Configuration.Tests;
 
@@ -9,14 +8,12 @@ public sealed class AdoptedKeyFileTests : IDisposable
     private static readonly TestChain Chain = TestChain.Of(4);
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(Chain.Genesis);
 
-    private readonly ITestOutputHelper _output;
     private readonly TestDirectory _directory = new();
     private readonly ReplicaKeys _renewed = ReplicaKeys.Create(Current, new ReplicaId(2));
     private readonly List<(string Line, bool IsProblem)> _log = [];
 
-    public AdoptedKeyFileTests(ITestOutputHelper output)
+    public AdoptedKeyFileTests()
     {
-        _output = output;
         ReplicaKeyFile.Save(KeyFile, Chain.Keys[2]);
         ReplicaKeyFile.Save(Next, _renewed);
     }
@@ -102,12 +99,11 @@ public sealed class AdoptedKeyFileTests : IDisposable
         AssertLeft($"{Retired} exists and contains different keys");
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public void A_key_that_came_through_a_pipe_is_replaced_by_the_operator()
     {
         var pipe = _directory.File("pipe");
-        if (SystemProgram.Run("mkfifo", pipe) != 0)
-            return;
+        Assert.Equal(0, SystemProgram.Run("mkfifo", pipe));
 
         using var signer = new KeyFileSigner(Chain.Keys[2].CreateSigner(), pipe, (line, isProblem) => _log.Add((line, isProblem)))
         {
@@ -121,11 +117,9 @@ public sealed class AdoptedKeyFileTests : IDisposable
             $"{pipe}: cannot replace the file: it is a pipe. The new keys stay in {Next}: ", Assert.Single(_log).Line, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public void A_link_to_another_folder_is_left_to_the_operator()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         Directory.CreateDirectory(_directory.File("elsewhere"));
         File.Move(KeyFile, _directory.File("elsewhere/replica-2.key"));
         File.CreateSymbolicLink(KeyFile, _directory.File("elsewhere/replica-2.key"));
@@ -135,16 +129,12 @@ public sealed class AdoptedKeyFileTests : IDisposable
         AssertLeft("it is a link to another folder");
     }
 
-    [Fact]
+    [PlatformFact(Needs.Mount)]
     public void In_a_folder_that_is_read_only_the_replica_continues_with_both_key_files()
     {
         var mount = _directory.File("mount");
         Directory.CreateDirectory(mount);
-        if (SystemProgram.Run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", mount) != 0)
-        {
-            _output.WriteLine("skipped: only root may mount a read-only directory");
-            return;
-        }
+        Assert.Equal(0, SystemProgram.Run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", mount));
 
         try
         {

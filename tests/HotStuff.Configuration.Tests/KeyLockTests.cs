@@ -1,12 +1,11 @@
 using System.Diagnostics;
-using Xunit.Abstractions;
 
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>
 /// Only one process on a machine may use a key. The second process in these tests is this assembly, started as a program.
 /// </summary>
-public sealed class KeyLockTests(ITestOutputHelper output) : IDisposable
+public sealed class KeyLockTests : IDisposable
 {
     private readonly TestDirectory _directory = new();
 
@@ -52,11 +51,9 @@ public sealed class KeyLockTests(ITestOutputHelper output) : IDisposable
         Assert.True(second.IsHeld);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public void A_key_is_the_same_by_whatever_link_it_is_named()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         var link = _directory.File("link.key");
         File.CreateSymbolicLink(link, Key);
         using var mine = KeyLock.Acquire(link);
@@ -73,16 +70,12 @@ public sealed class KeyLockTests(ITestOutputHelper output) : IDisposable
         AssertRefused(Key);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Mount)]
     public void A_key_in_a_directory_that_is_read_only_is_used_without_a_lock_and_says_so()
     {
         var mount = _directory.File("mount");
         Directory.CreateDirectory(mount);
-        if (SystemProgram.Run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", mount) != 0)
-        {
-            output.WriteLine("skipped: only root may mount a read-only directory");
-            return;
-        }
+        Assert.Equal(0, SystemProgram.Run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", mount));
 
         try
         {

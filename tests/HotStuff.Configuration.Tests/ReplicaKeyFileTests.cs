@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
@@ -27,26 +28,22 @@ public sealed class ReplicaKeyFileTests : IDisposable
         Assert.NotEqual(signer.Sign([1, 2]), signer.SignShare([1, 2]));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public void Only_its_owner_may_read_a_key_file()
     {
-        if (OperatingSystem.IsWindows())
-            return;
-
         ReplicaKeyFile.Save(FilePath, _chain.Keys[2]);
 
         Assert.Equal(OwnerOnly, File.GetUnixFileMode(FilePath));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     [InlineData(UnixFileMode.GroupRead, "0640")]
     [InlineData(UnixFileMode.OtherRead, "0604")]
     [InlineData(UnixFileMode.OtherWrite, "0602")]
     public void A_key_file_that_others_may_use_is_refused(UnixFileMode extra, string shown)
     {
-        if (OperatingSystem.IsWindows())
-            return;
-
         ReplicaKeyFile.Save(FilePath, _chain.Keys[2]);
         File.SetUnixFileMode(FilePath, OwnerOnly | extra);
 

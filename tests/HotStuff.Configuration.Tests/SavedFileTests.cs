@@ -52,11 +52,9 @@ public sealed class SavedFileTests : IDisposable
         Assert.Equal(TokenFile.MaxLength, TokenFile.Load(file).Length);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public void A_link_stays_and_the_file_that_it_names_is_replaced()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         var (shared, link) = (_directory.File("shared.json"), _directory.File("link.json"));
         File.WriteAllText(shared, "old");
         File.CreateSymbolicLink(link, "shared.json");
@@ -77,12 +75,11 @@ public sealed class SavedFileTests : IDisposable
         Assert.Equal([directory], Directory.GetFileSystemEntries(Path.GetDirectoryName(directory)!));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task A_pipe_gets_the_content_and_stays_a_pipe()
     {
         var pipe = _directory.File("pipe");
-        if (!OperatingSystem.IsLinux() || SystemProgram.Run("mkfifo", pipe) != 0)
-            return;
+        Assert.Equal(0, SystemProgram.Run("mkfifo", pipe));
         // Opening a pipe waits for the other end.
         var reading = Task.Run(() => File.ReadAllText(pipe));
 

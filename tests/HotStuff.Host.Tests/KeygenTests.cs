@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests;
@@ -36,11 +37,10 @@ public sealed class KeygenTests
         Assert.Equal(isPaged, Genesis.Load(directory.File($"out/{genesis}")).Limits.PagedCheckpoints);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public async Task Only_the_owner_may_read_a_key_file()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         using var directory = new TemporaryDirectory();
 
         (await HotStuffProcess.RunAsync("keygen", "--out", directory.Path)).Succeeded();

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using System.Text.Json;
 using HotStuff.Host.Tests.Running;
 
@@ -58,11 +59,10 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         Assert.Contains(problem, line, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public async Task A_key_file_that_others_may_read_is_refused()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         File.SetUnixFileMode(_directory.File("replica-0.key"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
 
         Assert.Contains("the file mode is 0640; allowed: 0600", await RefusalAsync(), StringComparison.Ordinal);
@@ -148,12 +148,10 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         Assert.StartsWith("hotstuff: hotstuff.commands.host is '0.0.0.0'; allowed: 127.0.0.1, or any with ", await RefusalAsync("--config", _directory.File("node.conf")), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     [Trait("Run", "long")]
     public async Task A_data_directory_of_another_chain_is_refused_and_nothing_in_it_is_lost()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--replicas", "1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
         await RunsAsync();
         using var other = new TemporaryDirectory();
@@ -166,11 +164,9 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         await RunsAsync();
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_data_directory_of_another_replica_is_refused()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
         await RunsAsync();
@@ -181,11 +177,9 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         Assert.Contains("belongs to replica r0, not to r1: start with the key file of r0", refusal, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task Peers_that_cannot_be_reached_are_a_line_each_and_no_stack_trace()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         (await HotStuffProcess.RunAsync(
             "keygen", "--out", _directory.Path, "--force", "--hosts", "127.0.0.1,no-such-host.invalid,127.0.0.1,127.0.0.1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
 

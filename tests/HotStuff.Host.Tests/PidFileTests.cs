@@ -34,13 +34,11 @@ public sealed class PidFileTests : IDisposable
         Assert.Equal(self.StartTime.ToUniversalTime(), started.UtcDateTime, TimeSpan.FromSeconds(2));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Linux)]
     [InlineData("")]
     [InlineData(" 6f2a1c9e-0000-4000-8000-2b1d5e7f9a3c/1234567")]
     public void A_replica_is_found_by_pid_files_of_data_formats_1_and_2_also_after_a_clock_change(string birth)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         // Like a replica, the process has its key file on its command line.
         string[] arguments = ["-c", "read line", "replica", _directory.File("replica-0.key")];
         var info = new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardInput = true, UseShellExecute = false };
@@ -77,7 +75,7 @@ public sealed class PidFileTests : IDisposable
         Assert.Null(PidFile.FindRunning(_directory.File("pid")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task A_zombie_process_is_not_found()
     {
         // The parent becomes a program that never reaps its children.

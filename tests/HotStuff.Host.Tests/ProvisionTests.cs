@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Client;
@@ -87,11 +88,10 @@ public sealed class ProvisionTests : IDisposable
         Assert.All(keys, key => Assert.Equal("signer", Path.GetFileName(Path.GetDirectoryName(key))));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public async Task Only_the_owner_may_read_keys_and_tokens()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         await ProvisionAsync("--signers");
 
         var secrets = Directory.GetFiles(Out, "*", SearchOption.AllDirectories)

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 
@@ -191,7 +192,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task The_token_comes_from_a_file_that_only_its_owner_may_read()
+    public async Task The_token_file_must_contain_one_word()
     {
         var file = Path.GetTempFileName();
         try
@@ -202,15 +203,23 @@ public sealed class CommandHostTests
             Assert.Contains("the token is not one word", Assert.Throws<ConfigurationProblemException>(() => CommandHostOptions.From(settings, 9110)).Message, StringComparison.Ordinal);
             await File.WriteAllTextAsync(file, "open-sesame\n");
             Assert.Equal(("open-sesame", 9111), (CommandHostOptions.From(settings, 9110).Token, CommandHostOptions.From(settings, 9110).Port));
-            if (OperatingSystem.IsWindows())
-                return;
-            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.GroupRead);
-            Assert.Contains("the file mode is 0440", Assert.Throws<ConfigurationProblemException>(() => CommandHostOptions.From(settings, 9110)).Message, StringComparison.Ordinal);
         }
         finally
         {
             File.Delete(file);
         }
+    }
+
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public void A_token_file_that_others_may_read_is_rejected()
+    {
+        using var directory = new TemporaryDirectory();
+        var file = directory.File("token");
+        File.WriteAllText(file, "open-sesame");
+        var settings = new CommandSettings(Enabled: true, "127.0.0.1", 9111, file, null, null, null);
+        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.GroupRead);
+        Assert.Contains("the file mode is 0440", Assert.Throws<ConfigurationProblemException>(() => CommandHostOptions.From(settings, 9110)).Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Crypto;
@@ -112,8 +113,12 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.EndsWith("empty.pem has no certificate; allowed: one or more in PEM", ProblemOf("node", "empty.pem"), StringComparison.Ordinal);
         Assert.Contains("broken.pem has a certificate that cannot be read", ProblemOf("node", "broken.pem"), StringComparison.Ordinal);
         Assert.EndsWith("empty.pem: the file is empty", ProblemOf("empty", "trusted.pem"), StringComparison.Ordinal);
-        if (OperatingSystem.IsWindows())
-            return;
+    }
+
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public void A_private_key_that_others_may_read_is_rejected()
+    {
         File.SetUnixFileMode(InDirectory("node.key"), UnixFileMode.UserRead | UnixFileMode.OtherRead);
         Assert.Contains("node.key: the file mode is 0404", ProblemOf("node", "trusted.pem"), StringComparison.Ordinal);
     }

@@ -19,13 +19,11 @@ public sealed class AuctionsWebTests : IDisposable
         _folder.Dispose();
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Linux)]
     [InlineData(false)]
     [InlineData(true, "--hostBuilder:reloadConfigOnChange=true")]
     public async Task The_service_watches_its_folder_only_on_request(bool watches, params string[] options)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         (await HotStuffProcess.RunAsync("keygen", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}", "--out", _folder.Path)).Succeeded();
         using var service = new SampleProcess("dotnet", _folder.Path, [Program, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", .. options]);
         await service.LineWithAsync("Now listening on: ");

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using HotStuff.Consensus;
 
 namespace HotStuff.Signer.Tests;
@@ -241,11 +242,10 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(_chain.Signers[2].SignShare(complaint), await waiting.WaitAsync(Bound));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public void Only_its_owner_may_use_a_local_socket_and_a_stale_socket_file_is_replaced()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         var path = ((SignerAddress.Local)Local).Path;
         using (var killed = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
             killed.Bind(new UnixDomainSocketEndPoint(path));

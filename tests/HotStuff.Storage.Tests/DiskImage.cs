@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace HotStuff.Storage.Tests;
 
 /// <summary>
@@ -19,15 +17,12 @@ internal sealed class DiskImage : IDisposable
     /// <summary>The mount point.</summary>
     public string Path { get; }
 
-    /// <summary>Returns null, and logs a line, if the image cannot be created.</summary>
-    public static DiskImage? TryMake(string file, ITestOutputHelper output)
+    public static DiskImage Create(string file)
     {
         using (var image = File.Create(file))
             image.SetLength(256 * 1024 * 1024);
-        if (SystemProgram.Run("mkfs.ext4", "-q", "-F", file) == 0 && TryMount(file) is { } disk)
-            return disk;
-        output.WriteLine("skipped: only root may mount the image of a disk, and mkfs.ext4 must be there");
-        return null;
+        Assert.Equal(0, SystemProgram.Run("mkfs.ext4", "-q", "-F", file));
+        return Mount(file);
     }
 
     /// <summary>Copies the disk's current content to a new image. Nothing may write meanwhile.</summary>
@@ -36,7 +31,7 @@ internal sealed class DiskImage : IDisposable
         var copy = _file + ".copy";
         // Most of the image was never written, so a sparse copy is fast.
         SystemProgram.Run("cp", "--sparse=always", _file, copy);
-        return TryMount(copy) ?? throw new IOException($"{copy} cannot be mounted");
+        return Mount(copy);
     }
 
     public void Dispose()
@@ -46,9 +41,10 @@ internal sealed class DiskImage : IDisposable
     }
 
     // The file system writes back unsynced data only after five minutes, so never during a test.
-    private static DiskImage? TryMount(string file)
+    private static DiskImage Mount(string file)
     {
         var path = Directory.CreateDirectory(file + ".mounted").FullName;
-        return SystemProgram.Run("mount", "-o", "loop,commit=300", file, path) == 0 ? new DiskImage(file, path) : null;
+        Assert.Equal(0, SystemProgram.Run("mount", "-o", "loop,commit=300", file, path));
+        return new DiskImage(file, path);
     }
 }

@@ -1,24 +1,21 @@
 using HotStuff.Consensus;
-using Xunit.Abstractions;
 using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
 /// <summary>What a store does on a disk that fills up.</summary>
-public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
+public sealed class FullDiskTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-full-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [Theory]
+    [PlatformTheory(Needs.Mount)]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
     public void A_full_disk_is_one_clear_line_and_when_there_is_room_again_everything_written_before_is_there(Durability durability)
     {
-        using var disk = SmallDisk.TryMount(Path.Combine(_directory, "mount"), "24m", output);
-        if (disk is null)
-            return;
+        using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "24m");
         var data = Path.Combine(disk.Path, "data");
         var ballast = Path.Combine(disk.Path, "ballast");
         File.WriteAllBytes(ballast, new byte[8 * 1024 * 1024]);

@@ -1,10 +1,9 @@
-using Xunit.Abstractions;
 using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
 /// <summary>The disk's content at any moment. A power failure loses everything else.</summary>
-public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
+public sealed class PowerLossTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-power-").FullName;
     private readonly List<string> _said = [];
@@ -16,10 +15,10 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    [Fact]
+    [PlatformFact(Needs.DiskImage)]
     public Task Votes_that_were_persisted_are_there_with_their_blocks() => VoteAsync(200);
 
-    [Theory]
+    [PlatformTheory(Needs.DiskImage)]
     [Trait("Run", "long")]
     [InlineData(3)]
     [InlineData(1_500)]
@@ -27,8 +26,7 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
 
     private async Task VoteAsync(int lines)
     {
-        if (!await RunAndLosePowerAsync("write", lines))
-            return;
+        await RunAndLosePowerAsync("write", lines);
         using var store = RocksDbStore.Open(Path.Combine(_left!.Path, "data"), Chain, Limits, Durability.Fsync);
 
         var said = long.Parse(_said[^1]);
@@ -40,14 +38,13 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(store.FindCommitted(store.CommittedHeight)!.Id, store.Uncommitted()[0].Parent);
     }
 
-    [Theory]
+    [PlatformTheory(Needs.DiskImage)]
     [Trait("Run", "long")]
     [InlineData(3)]
     [InlineData(8)]
     public async Task Snapshots_that_were_written_are_there_with_their_certificates(int lines)
     {
-        if (!await RunAndLosePowerAsync("snapshots", lines))
-            return;
+        await RunAndLosePowerAsync("snapshots", lines);
         using var store = RocksDbStore.Open(Path.Combine(_left!.Path, "data"), Chain, Limits, Durability.Fsync);
 
         var all = store.Snapshots.All;
@@ -58,14 +55,11 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>
-    /// Runs a process until it has printed the given number of lines, and keeps its disk's content at that moment. Returns false if no disk
-    /// image can be created.
+    /// Runs a process until it has printed the given number of lines, and keeps its disk's content at that moment.
     /// </summary>
-    private async Task<bool> RunAndLosePowerAsync(string what, int lines)
+    private async Task RunAndLosePowerAsync(string what, int lines)
     {
-        using var disk = DiskImage.TryMake(Path.Combine(_directory, "disk"), output);
-        if (disk is null)
-            return false;
+        using var disk = DiskImage.Create(Path.Combine(_directory, "disk"));
         using var child = ChildProcess.Start(what, Path.Combine(disk.Path, "data"), Durability.Fsync);
         Assert.Equal("open", await child.ReadLineAsync());
         while (_said.Count < lines)
@@ -76,6 +70,5 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         // Read the lines that the process printed before it was stopped.
         while (await child.ReadLineAsync() is { } line)
             _said.Add(line);
-        return true;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using CsCheck;
 using HotStuff.Consensus;
 using static HotStuff.Storage.Tests.Chains;
@@ -59,11 +60,10 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Assert.Equal(blocks[10].Justify, Store.LastCertificate);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public void Only_the_owner_may_enter_the_directory_also_when_an_earlier_version_let_others_in()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         Store.LoadRecord();
         Assert.Equal(OwnerOnly, File.GetUnixFileMode(Data));

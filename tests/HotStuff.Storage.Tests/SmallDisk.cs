@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace HotStuff.Storage.Tests;
 
 /// <summary>A small file system, to be filled. Only root may mount one.</summary>
@@ -9,14 +7,11 @@ internal sealed class SmallDisk : IDisposable
 
     public string Path { get; }
 
-    /// <summary>Returns null, and logs a line, if the file system cannot be mounted.</summary>
-    public static SmallDisk? TryMount(string path, string size, ITestOutputHelper output)
+    public static SmallDisk Mount(string path, string size)
     {
         Directory.CreateDirectory(path);
-        if (SystemProgram.Run("mount", "-t", "tmpfs", "-o", $"size={size}", "tmpfs", path) == 0)
-            return new SmallDisk(path);
-        output.WriteLine("skipped: only root may mount a small file system to fill");
-        return null;
+        Assert.Equal(0, SystemProgram.Run("mount", "-t", "tmpfs", "-o", $"size={size}", "tmpfs", path));
+        return new SmallDisk(path);
     }
 
     public void Dispose() => SystemProgram.Run("umount", "-l", Path);

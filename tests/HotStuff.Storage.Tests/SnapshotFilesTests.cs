@@ -1,13 +1,12 @@
 using System.Buffers;
 using CsCheck;
 using HotStuff.Consensus;
-using Xunit.Abstractions;
 using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
 /// <summary>Snapshots in files: what a crash, a damaged disk or a full one leaves of them.</summary>
-public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContract, IDisposable
+public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
 {
     private static readonly ProtocolLimits Small = Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 };
 
@@ -286,12 +285,10 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
         Assert.Equal([0, 1], resumed.Missing);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Mount)]
     public void A_full_disk_is_one_clear_line_and_takes_nothing_that_was_there()
     {
-        using var disk = SmallDisk.TryMount(Path.Combine(_directory, "mount"), "256k", output);
-        if (disk is null)
-            return;
+        using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "256k");
         var store = Open(disk.Path);
         var first = SnapshotManifest.Of(Blocks[2], new ReadOnlySequence<byte>(Contents(1, 100_000)), 1024);
         store.Write(first, new ReadOnlySequence<byte>(Contents(1, 100_000)));

@@ -180,11 +180,10 @@ public sealed class CertificateFileTests : IDisposable
         Assert.StartsWith($"{Certificate}: the certificate expired on ", file.Problem(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task A_key_that_came_through_a_pipe_is_not_waited_for_again()
     {
-        if (SystemProgram.Run("mkfifo", "-m", "600", Key) != 0)
-            return;
+        Assert.Equal(0, SystemProgram.Run("mkfifo", "-m", "600", Key));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var own = Issue("CN=node", key);
         await File.WriteAllTextAsync(Certificate, own.ExportCertificatePem());

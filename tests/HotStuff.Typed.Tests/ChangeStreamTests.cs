@@ -230,20 +230,17 @@ public sealed class ChangeStreamTests
         Assert.Equal([2], await again.NumbersAsync(1));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task The_kernel_buffers_little_for_a_subscriber_that_does_not_read()
     {
         await using var host = await WebHost.StartAsync(_chain);
 
         using var events = await Events.OpenAsync(host);
 
-        if (OperatingSystem.IsLinux())
-        {
-            const int NotSentLowWater = 25;
-            var bytes = new byte[4];
-            host.LastSocket!.GetRawSocketOption((int)ProtocolType.Tcp, NotSentLowWater, bytes);
-            Assert.Equal(64 * 1024, BitConverter.ToInt32(bytes));
-        }
+        const int NotSentLowWater = 25;
+        var bytes = new byte[4];
+        host.LastSocket!.GetRawSocketOption((int)ProtocolType.Tcp, NotSentLowWater, bytes);
+        Assert.Equal(64 * 1024, BitConverter.ToInt32(bytes));
     }
 
     private async Task StockAsync(int times)

@@ -88,11 +88,9 @@ public sealed partial class MetricsTests
         Assert.Equal(0, Value(metrics, "hotstuff_blocks_total"));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task A_file_with_several_hard_links_counts_once()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         await using var server = await ServerUnderTest.StartAsync();
         var data = new DirectoryInfo(server.Node.DataDirectory!);
         var live = Path.Combine(data.CreateSubdirectory("live").FullName, "1.sst");

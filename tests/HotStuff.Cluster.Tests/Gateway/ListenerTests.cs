@@ -165,7 +165,7 @@ public abstract class ListenerTests(bool isSigned)
         }
     }
 
-    [Fact]
+    [PlatformFact(Needs.SecondLoopback)]
     public async Task An_address_with_most_of_the_connections_makes_room_for_others_and_takes_none_of_theirs()
     {
         const string Elsewhere = "127.0.0.2";

@@ -62,7 +62,7 @@ public sealed class HostileMemberTests
         Assert.Equal(listed, node.Description.Address);
     }
 
-    [Theory]
+    [PlatformTheory(Needs.SecondLoopback)]
     [Trait("Run", "long")]
     [InlineData(TlsMode.Required)]
     [InlineData(TlsMode.Off)]

@@ -21,7 +21,7 @@ public sealed class RelayTests
         { "drop", TlsMode.Off },
     };
 
-    [Theory]
+    [PlatformTheory(Needs.SecondLoopback)]
     [InlineData(TlsMode.Required, false)]
     [InlineData(TlsMode.Off, true)]
     public async Task A_man_in_the_middle_reads_values_only_on_unencrypted_connections(TlsMode tls, bool isRead)
@@ -45,7 +45,7 @@ public sealed class RelayTests
         Assert.Equal((isRead, isRead), (toClients.HasSeen(secret), toReplicas.HasSeen(secret)));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.SecondLoopback)]
     [Trait("Run", "long")]
     [MemberData(nameof(Tamperings))]
     public async Task A_man_in_the_middle_that_changes_drops_or_repeats_bytes_changes_no_response(string kind, TlsMode tls)

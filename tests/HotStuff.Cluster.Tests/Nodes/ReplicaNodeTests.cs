@@ -87,7 +87,7 @@ public sealed class ReplicaNodeTests
         Assert.StartsWith(beginning, (await Assert.ThrowsAsync<SettingsException>(() => nodes.StartAsync(0, setting))).Message);
     }
 
-    [Fact]
+    [PlatformFact(Needs.SecondLoopback)]
     public async Task A_replica_that_moves_says_where_it_is_and_others_and_clients_that_run_find_it_there()
     {
         await using var nodes = new TestNodes(4);

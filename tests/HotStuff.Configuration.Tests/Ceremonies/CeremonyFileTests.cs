@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
@@ -151,11 +152,10 @@ public sealed class CeremonyFileTests : IDisposable
         Assert.Equal(_ceremony.States[0].PolynomialBytes, read.PolynomialBytes);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
     public void Only_the_owner_may_read_a_state_file()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         CeremonyStateFile.Create(StateFile, _ceremony.States[0]);
         Assert.Equal(OwnerOnly, File.GetUnixFileMode(StateFile));
         CeremonyStateFile.Replace(StateFile, _ceremony.States[0]);

@@ -6,7 +6,7 @@ using static HotStuff.Curves.Tests.Curve25519.Numbers;
 
 namespace HotStuff.Curves.Tests.Curve25519;
 
-/// <summary>The verifier accepts exactly what libsodium accepts, with either implementation of the point sum.</summary>
+/// <summary>The verifier accepts exactly what libsodium accepts, with every kernel.</summary>
 public sealed class Ed25519VerifierTests
 {
     private static readonly EdwardsPoint[] Small = Torsion();
@@ -14,46 +14,44 @@ public sealed class Ed25519VerifierTests
     private static readonly byte[] Message = "a block"u8.ToArray();
 
     // RFC 8032, 7.1: public key, message, signature.
-    public static TheoryData<string, string, string> Rfc8032 => new()
-    {
-        {
+    private static readonly (string Key, string Message, string Signature)[] Rfc8032 =
+    [
+        (
             "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a", "",
-            "e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e065224901555fb8821590a33bacc61e39701cf9b46bd25bf5f0595bbe24655141438e7a100b"
-        },
-        {
+            "e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e065224901555fb8821590a33bacc61e39701cf9b46bd25bf5f0595bbe24655141438e7a100b"),
+        (
             "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c", "72",
-            "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00"
-        },
-        {
+            "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00"),
+        (
             "fc51cd8e6218a1a38da47ed00230f0580816ed13ba3303ac5deb911548908025", "af82",
-            "6291d657deec24024827e69c3abe01a30ce548a284743a445e3680d7db5ac3ac18ff9b538d16f290ae67f760984dc6594a7c15e9716ed28dc027beceea1ec40a"
-        },
-        {
+            "6291d657deec24024827e69c3abe01a30ce548a284743a445e3680d7db5ac3ac18ff9b538d16f290ae67f760984dc6594a7c15e9716ed28dc027beceea1ec40a"),
+        (
             "ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf",
             "ddaf35a193617abacc417349ae20413112e6fa4e89a97ea20a9eeee64b55d39a2192992a274fc1a836ba3c23a3feebbd454d4423643ce80e2a9ac94fa54ca49f",
-            "dc2a4459e7369633a52b1bf277839a00201009a3efbf3ecb69bea2186c26b58909351fc9ac90b3ecfdfbc7c66431e0303dca179c138ac17ad9bef1177331a704"
-        },
-    };
+            "dc2a4459e7369633a52b1bf277839a00201009a3efbf3ecb69bea2186c26b58909351fc9ac90b3ecfdfbc7c66431e0303dca179c138ac17ad9bef1177331a704"),
+    ];
 
-    [Theory]
-    [MemberData(nameof(Rfc8032))]
-    public void The_examples_of_the_standard_verify(string key, string message, string signature)
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void The_examples_of_the_standard_verify(Kernel kernel)
     {
-        Assert.True(Agreed(Convert.FromHexString(key), Convert.FromHexString(message), Convert.FromHexString(signature)));
-        Assert.False(Agreed(Convert.FromHexString(key), [.. Convert.FromHexString(message), 0], Convert.FromHexString(signature)));
+        foreach (var (key, message, signature) in Rfc8032)
+        {
+            Assert.True(Agreed(kernel, Convert.FromHexString(key), Convert.FromHexString(message), Convert.FromHexString(signature)));
+            Assert.False(Agreed(kernel, Convert.FromHexString(key), [.. Convert.FromHexString(message), 0], Convert.FromHexString(signature)));
+        }
     }
 
-    [Fact]
-    public void What_libsodium_signs_verifies() => Gen.Select(Gen.Byte.Array[32], Gen.Byte.Array[0, 1500]).Sample(
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void What_libsodium_signs_verifies(Kernel kernel) => Gen.Select(Gen.Byte.Array[32], Gen.Byte.Array[0, 1500]).Sample(
         (secret, message) =>
         {
             using var key = Import(secret);
-            Assert.True(Agreed(PublicKeyOf(key), message, SignatureAlgorithm.Ed25519.Sign(key, message)));
+            Assert.True(Agreed(kernel, PublicKeyOf(key), message, SignatureAlgorithm.Ed25519.Sign(key, message)));
         },
         iter: 100);
 
-    [Fact]
-    public void A_flipped_bit_anywhere_is_judged_as_libsodium_judges_it()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void A_flipped_bit_anywhere_is_judged_as_libsodium_judges_it(Kernel kernel)
     {
         using var key = Import(new byte[32]);
         byte[] whole = [.. SignatureAlgorithm.Ed25519.Sign(key, Message), .. Message, .. PublicKeyOf(key)];
@@ -63,31 +61,31 @@ public sealed class Ed25519VerifierTests
             {
                 var changed = whole.ToArray();
                 changed[bit / 8] ^= (byte)(1 << (bit % 8));
-                Assert.False(Agreed(changed[keyStart..], changed[64..keyStart], changed[..64]));
+                Assert.False(Agreed(kernel, changed[keyStart..], changed[64..keyStart], changed[..64]));
             },
             iter: 300);
     }
 
-    [Fact]
-    public void Random_bytes_of_any_length_are_no_signature() => Gen.Byte.Array[0, 100].Sample(
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Random_bytes_of_any_length_are_no_signature(Kernel kernel) => Gen.Byte.Array[0, 100].Sample(
         signature =>
         {
             using var key = Import(new byte[32]);
-            Assert.False(Agreed(PublicKeyOf(key), Message, signature));
+            Assert.False(Agreed(kernel, PublicKeyOf(key), Message, signature));
         },
         iter: 100);
 
-    [Fact]
-    public void S_plus_a_multiple_of_L_is_rejected()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void S_plus_a_multiple_of_L_is_rejected(Kernel kernel)
     {
         using var key = Import(new byte[32]);
         var signature = SignatureAlgorithm.Ed25519.Sign(key, Message);
         for (var s = OfBytes(signature.AsSpan(32)); s < BigInteger.Pow(2, 256); s += L)
-            Assert.Equal(s < L, Agreed(PublicKeyOf(key), Message, [.. signature[..32], .. Bytes(s)]));
+            Assert.Equal(s < L, Agreed(kernel, PublicKeyOf(key), Message, [.. signature[..32], .. Bytes(s)]));
     }
 
-    [Fact]
-    public void Parts_of_small_order_verify_only_when_they_cancel_out()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Parts_of_small_order_verify_only_when_they_cancel_out(Kernel kernel)
     {
         var verified = 0;
         for (var inKey = 0; inKey < 8; inKey++)
@@ -97,7 +95,7 @@ public sealed class Ed25519VerifierTests
                 var (key, signature) = Sign(a: 1234567, Small[inKey], r: 7654321, Small[inCommitment]);
                 var hash = OfBytes(SHA512.HashData([.. signature[..32], .. key, .. Message])) % L;
                 var isExact = (inCommitment + (inKey * hash)) % 8 == 0;
-                Assert.Equal(isExact, Agreed(key, Message, signature));
+                Assert.Equal(isExact, Agreed(kernel, key, Message, signature));
                 verified += isExact && inKey > 0 ? 1 : 0;
             }
         }
@@ -105,15 +103,15 @@ public sealed class Ed25519VerifierTests
         Assert.NotEqual(0, verified);
     }
 
-    [Fact]
-    public void A_key_of_small_order_is_refused_with_signatures_that_fulfil_the_equation()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void A_key_of_small_order_is_refused_with_signatures_that_fulfil_the_equation(Kernel kernel)
     {
         foreach (var inKey in Small)
-            Assert.False(Agreed(Encode(inKey), Message, Exact(a: 0, inKey, r: 7654321)));
+            Assert.False(Agreed(kernel, Encode(inKey), Message, Exact(a: 0, inKey, r: 7654321)));
     }
 
-    [Fact]
-    public void A_commitment_of_small_order_is_refused_with_signatures_that_fulfil_the_equation()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void A_commitment_of_small_order_is_refused_with_signatures_that_fulfil_the_equation(Kernel kernel)
     {
         // R is the neutral point; and, under a key with a part of small order, others.
         for (var inKey = 0; inKey < 8; inKey++)
@@ -121,27 +119,27 @@ public sealed class Ed25519VerifierTests
             foreach (var inCommitment in Small)
             {
                 var (key, signature) = Sign(a: 1234567, Small[inKey], r: 0, inCommitment);
-                Assert.False(Agreed(key, Message, signature));
+                Assert.False(Agreed(kernel, key, Message, signature));
             }
         }
     }
 
-    [Fact]
-    public void Another_way_to_write_a_commitment_of_small_order_is_refused()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Another_way_to_write_a_commitment_of_small_order_is_refused(Kernel kernel)
     {
         foreach (var encoding in UnusualEncodings())
         {
             var (key, signature) = Sign(a: 1234567, Small[0], encoding);
-            Assert.False(Agreed(key, Message, signature));
+            Assert.False(Agreed(kernel, key, Message, signature));
         }
     }
 
-    [Fact]
-    public void Another_way_to_write_a_key_is_refused()
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Another_way_to_write_a_key_is_refused(Kernel kernel)
     {
         foreach (var encoding in UnusualEncodings())
         {
-            Assert.False(Agreed(encoding, Message, [.. Encode(Multiply(9, EdwardsPoint.Base)), .. Bytes(9)]));
+            Assert.False(Agreed(kernel, encoding, Message, [.. Encode(Multiply(9, EdwardsPoint.Base)), .. Bytes(9)]));
             Assert.False(Ed25519Verifier.TryReadKey(encoding, out _));
         }
     }
@@ -221,18 +219,19 @@ public sealed class Ed25519VerifierTests
 
     private static byte[] PublicKeyOf(Key key) => key.PublicKey.Export(KeyBlobFormat.RawPublicKey);
 
-    /// <summary>Asserts that libsodium and both implementations of the point sum agree, and returns their verdict.</summary>
-    private static bool Agreed(byte[] key, byte[] message, byte[] signature)
+    /// <summary>Asserts that libsodium and the kernel agree, and returns their verdict.</summary>
+    private static bool Agreed(Kernel kernel, byte[] key, byte[] message, byte[] signature)
     {
         var verifier = new Ed25519Verifier(key);
         var expected = PublicKey.TryImport(SignatureAlgorithm.Ed25519, key, KeyBlobFormat.RawPublicKey, out var imported)
             && SignatureAlgorithm.Ed25519.Verify(imported!, message, signature);
         Assert.Equal(expected, verifier.Verify(message, signature));
-        Assert.Equal(expected, VerifyIn(new PlainSum()));
-        if (QuadSum.IsSupported)
-            Assert.Equal(expected, VerifyIn(new QuadSum()));
-        if (LaneSum.IsSupported)
-            Assert.Equal(expected, VerifyIn(new LaneSum()));
+        Assert.Equal(expected, kernel switch
+        {
+            Kernel.Avx512 => VerifyIn(new LaneSum()),
+            Kernel.Avx2 => VerifyIn(new QuadSum()),
+            _ => VerifyIn(new PlainSum()),
+        });
         return expected;
 
         bool VerifyIn<T>(T sum)

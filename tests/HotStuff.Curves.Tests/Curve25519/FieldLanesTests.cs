@@ -10,63 +10,64 @@ public sealed class FieldLanesTests
     private const int Lanes = 8;
     private const double Reduced = (1L << 50) + (1L << 14);
 
-    [LanesFact]
-    public void Products_match_integer_arithmetic_and_are_reduced() => Gen.Select(Limbs(1L << 51), Limbs((1L << 52) - 1)).Sample(
+    [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Products_match_integer_arithmetic_and_are_reduced(Kernel kernel) => Gen.Select(Limbs(1L << 51), Limbs((1L << 52) - 1)).Sample(
         (a, b) =>
         {
-            var product = Mul(FromLimbs(a), FromLimbs(b));
+            var product = Mul(kernel, FromLimbs(a), FromLimbs(b));
             for (var lane = 0; lane < Lanes; lane++)
                 Assert.Equal(NumberAt(FromLimbs(a), lane) * NumberAt(FromLimbs(b), lane) % P, NumberAt(product, lane));
             AssertReduced(product);
         },
         iter: 5000);
 
-    [LanesFact]
-    public void The_largest_limbs_of_either_sign_do_not_overflow()
+    [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void The_largest_limbs_of_either_sign_do_not_overflow(Kernel kernel)
     {
         foreach (var (left, right) in new[] { (1L << 51, (1L << 52) - 1), (-(1L << 51), (1L << 52) - 1), ((1L << 52) - 1, -(1L << 51)), (-(1L << 51), 1 - (1L << 52)) })
         {
             var a = FromLimbs([.. Enumerable.Repeat(left, 5 * Lanes)]);
             var b = FromLimbs([.. Enumerable.Repeat(right, 5 * Lanes)]);
-            var product = Mul(a, b);
+            var product = Mul(kernel, a, b);
             Assert.Equal(NumberAt(a, 0) * NumberAt(b, 0) % P, NumberAt(product, 0));
             AssertReduced(product);
         }
     }
 
-    [LanesFact]
-    public void A_limb_with_all_bits_set_takes_a_carry()
+    [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void A_limb_with_all_bits_set_takes_a_carry(Kernel kernel)
     {
         // 1 times a number whose first limb is the largest or smallest that a carry leaves, and takes 19 more or less from the last.
         foreach (var (first, last) in new[] { ((1L << 50) - 1, (1L << 50) + 5), (-(1L << 50), -(1L << 50) - 5) })
         {
             var one = FromLimbs([.. Enumerable.Repeat(1L, Lanes), .. new long[4 * Lanes]]);
             var number = FromLimbs([.. Enumerable.Repeat(first, Lanes), .. new long[3 * Lanes], .. Enumerable.Repeat(last, Lanes)]);
-            var product = Mul(one, number);
+            var product = Mul(kernel, one, number);
             Assert.Equal(NumberAt(number, 0), NumberAt(product, 0));
             AssertReduced(product);
         }
     }
 
-    [LanesFact]
-    public void Carrying_changes_no_number() => Limbs(1L << 53).Sample(
+    [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Carrying_changes_no_number(Kernel kernel) => Limbs(1L << 53).Sample(
         limbs =>
         {
             var a = FromLimbs(limbs);
             var carried = Join(FieldQuad.Carry(Half(a, 0)), FieldQuad.Carry(Half(a, 1)));
-            Assert.Equal(Vectors(FieldLanes.Carry(a)), Vectors(carried));
+            if (kernel == Kernel.Avx512)
+                Assert.Equal(Vectors(FieldLanes.Carry(a)), Vectors(carried));
             for (var lane = 0; lane < Lanes; lane++)
                 Assert.Equal(NumberAt(a, lane), NumberAt(carried, lane));
             AssertReduced(carried);
         },
         iter: 2000);
 
-    /// <summary>Multiplies with AVX2, and asserts that AVX-512, if available, gives the same limbs.</summary>
-    private static FieldLanes Mul(FieldLanes a, FieldLanes b)
+    /// <summary>Multiplies with AVX2, and asserts that the AVX-512 kernel, if selected, gives the same limbs.</summary>
+    private static FieldLanes Mul(Kernel kernel, FieldLanes a, FieldLanes b)
     {
         FieldQuad.Mul(Half(a, 0), Half(b, 0), out var lower);
         FieldQuad.Mul(Half(a, 1), Half(b, 1), out var upper);
-        if (FieldLanes.IsSupported)
+        if (kernel == Kernel.Avx512)
         {
             FieldLanes.Mul(a, b, out var product);
             Assert.Equal(Vectors(product), Vectors(Join(lower, upper)));
@@ -99,14 +100,4 @@ public sealed class FieldLanesTests
 
     private static void AssertReduced(FieldLanes a) =>
         Assert.All(Vectors(a), vector => Assert.True(Vector512.LessThanOrEqualAll(Vector512.Abs(vector), Vector512.Create(Reduced))));
-}
-
-/// <summary>A test of code that runs only where there is AVX2.</summary>
-internal sealed class LanesFactAttribute : FactAttribute
-{
-    public LanesFactAttribute()
-    {
-        if (!FieldQuad.IsSupported)
-            Skip = "needs AVX2";
-    }
 }

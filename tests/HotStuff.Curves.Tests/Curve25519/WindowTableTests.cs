@@ -7,45 +7,23 @@ public sealed class WindowTableTests
 {
     private static readonly Gen<Scalar> Scalars = Any.Select(number => ToScalar(number % L));
 
-    [Theory]
-    [InlineData(5, 2)]
-    [InlineData(8, 1)]
-    [InlineData(4, 3)]
-    [InlineData(3, 1)]
-    public void Sums_of_entries_are_multiples(int width, int spacing)
+    [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void Sums_of_entries_are_multiples(Kernel kernel)
     {
         var point = Add(Multiply(12345, EdwardsPoint.Base), Torsion()[3]);
-        var table = new WindowTable(point, width, spacing);
-        Any.Sample(
-            number =>
-            {
-                var expected = Encode(Multiply(number % L, point));
-                Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new PlainSum())));
-                if (QuadSum.IsSupported)
-                    Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new QuadSum())));
-                if (LaneSum.IsSupported)
-                    Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new LaneSum())));
-            },
-            iter: 30);
+        foreach (var (width, spacing) in new[] { (5, 2), (8, 1), (4, 3), (3, 1) })
+        {
+            var table = new WindowTable(point, width, spacing);
+            Any.Sample(number => Assert.Equal(Encode(Multiply(number % L, point)), Sum(kernel, (table, ToScalar(number % L)))), iter: 30);
+        }
     }
 
-    [LanesFact]
-    public void All_sum_implementations_agree_when_accumulating_from_several_tables() => Gen.Select(Scalars, Scalars).Sample(
+    [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
+    public void All_sum_implementations_agree_when_accumulating_from_several_tables(Kernel kernel) => Gen.Select(Scalars, Scalars).Sample(
         (a, b) =>
         {
             var (spaced, dense) = (new WindowTable(Multiply(77, EdwardsPoint.Base), 4, 2), new WindowTable(EdwardsPoint.Base, 4, 1));
-            Assert.Equal(Encode(Both(new PlainSum())), Encode(Both(new QuadSum())));
-            if (LaneSum.IsSupported)
-                Assert.Equal(Encode(Both(new PlainSum())), Encode(Both(new LaneSum())));
-
-            EdwardsPoint Both<T>(T sum)
-                where T : struct, IPointSum
-            {
-                spaced.AddTo(ref sum, a);
-                dense.AddTo(ref sum, b);
-                sum.ToPoint(out var point);
-                return point;
-            }
+            Assert.Equal(Sum(Kernel.Portable, (spaced, a), (dense, b)), Sum(kernel, (spaced, a), (dense, b)));
         },
         iter: 10);
 
@@ -56,11 +34,19 @@ public sealed class WindowTableTests
         Assert.Equal(Encode(EdwardsPoint.Neutral), Encode(Multiply(L, EdwardsPoint.Base)));
     }
 
-    private static EdwardsPoint Sum<T>(WindowTable table, Scalar scalar, T sum)
+    private static byte[] Sum(Kernel kernel, params (WindowTable, Scalar)[] terms) => kernel switch
+    {
+        Kernel.Avx512 => SumIn(new LaneSum(), terms),
+        Kernel.Avx2 => SumIn(new QuadSum(), terms),
+        _ => SumIn(new PlainSum(), terms),
+    };
+
+    private static byte[] SumIn<T>(T sum, (WindowTable, Scalar)[] terms)
         where T : struct, IPointSum
     {
-        table.AddTo(ref sum, scalar);
+        foreach (var (table, scalar) in terms)
+            table.AddTo(ref sum, scalar);
         sum.ToPoint(out var point);
-        return point;
+        return Encode(point);
     }
 }

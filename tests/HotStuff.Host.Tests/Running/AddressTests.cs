@@ -14,7 +14,7 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [IPv6Theory]
+    [PlatformTheory(Needs.IPv6)]
     [InlineData("sockets")]
     [InlineData("dotnetty")]
     public async Task A_cluster_on_IPv6_commits_and_its_operators_see_all_members(string transport)

@@ -43,11 +43,9 @@ public sealed class BenchTests : IDisposable
         Assert.True(json.GetProperty("typed").GetBoolean());
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task On_a_busy_machine_each_replica_has_a_session_of_its_own()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         using var other = TestProcess.Start(new("/bin/sh", ["-c", "while :; do :; done & while :; do :; done"]));
         using var bench = HotStuffProcess.Start(
             "bench", "--replicas", "2", "--duration", "60", "--durability", "memory", "--base-port", $"{FreePorts.BasePort()}");

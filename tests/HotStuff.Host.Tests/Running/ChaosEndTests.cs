@@ -34,11 +34,9 @@ public sealed class ChaosEndTests : IDisposable
         Assert.DoesNotContain(replicas, Processes.IsRunning);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task Interrupted_chaos_ends_its_replicas_also_a_frozen_one()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         using var chaos = HotStuffProcess.Start("chaos", "--faults", "freeze", "--rounds", "1000", "--base-port", $"{FreePorts.BasePort()}");
         var replicas = Processes.IdsIn(await Processes.LineWithAsync(chaos.StandardOutput, "replicas run"));
         Assert.Equal(4, replicas.Length);

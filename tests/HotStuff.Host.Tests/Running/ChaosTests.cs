@@ -9,7 +9,7 @@ public sealed class ChaosTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_cluster_survives_every_fault_of_a_schedule()
     {
         // A freeze, a full disk, two crashes at a write, an emptied disk, a kill, and all killed at once.
@@ -28,7 +28,7 @@ public sealed class ChaosTests : IDisposable
         Assert.True(File.Exists(Path.Combine(_directory.File("run"), "log", "replica-3.log")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_replica_that_dies_at_any_of_its_writes_comes_back_and_contradicts_nothing()
     {
         var output = (await ChaosAsync("--seed", "12", "--faults", "die", "--rounds", "6")).Succeeded();
@@ -40,7 +40,7 @@ public sealed class ChaosTests : IDisposable
         Assert.DoesNotMatch("never reached (before|after)-(persist|commit)", output);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_large_payload_makes_replicas_write_block_files_which_survive_their_crashes()
     {
         var output = (await ChaosAsync("--seed", "1", "--faults", "blackout", "--rounds", "1", "--payload", "65536")).Succeeded();
@@ -50,14 +50,14 @@ public sealed class ChaosTests : IDisposable
         Assert.InRange(folders.Count(folder => Directory.EnumerateFiles(folder).Any()), 3, 4);
     }
 
-    [Fact]
+    [PlatformFact(Needs.DiskImage)]
     public async Task Nothing_that_was_answered_is_lost_when_all_replicas_lose_their_power()
     {
         var output = (await ChaosAsync(
-            "--seed", "1", "--faults", "power", "--rounds", "1", "--state", "alternating", "--checkpoints", "pages")).Succeeded();
+            "--seed", "1", "--faults", "power", "--rounds", "1", "--state", "alternating")).Succeeded();
 
         Assert.Contains("cut the power of all 4 after 805 ms", output, StringComparison.Ordinal);
-        Assert.Equal(await PoweredDisk.IsPossibleAsync(), !output.Contains("not done", StringComparison.Ordinal));
+        Assert.DoesNotContain("not done", output, StringComparison.Ordinal);
         Assert.Contains("nothing lost, nothing twice, linearizable", output, StringComparison.Ordinal);
     }
 
@@ -77,7 +77,10 @@ public sealed class ChaosTests : IDisposable
 
     private Task<ProcessResult> ChaosAsync(params string[] arguments) => HotStuffProcess.RunAsync(
         RunningCluster.Bound,
-        ["chaos", .. arguments, "--check-every", "4", "--dir", _directory.File("run"), "--json", _directory.File("chaos.json"), "--base-port", $"{FreePorts.BasePort()}"]);
+        [
+            "chaos", .. arguments, "--checkpoints", "pages", "--check-every", "4",
+            "--dir", _directory.File("run"), "--json", _directory.File("chaos.json"), "--base-port", $"{FreePorts.BasePort()}",
+        ]);
 }
 
 /// <summary>A test that needs network namespaces, and is otherwise skipped with the reason.</summary>

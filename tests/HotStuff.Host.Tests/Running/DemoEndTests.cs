@@ -18,13 +18,11 @@ public sealed class DemoEndTests
         await Processes.AllEndedAsync(replicas);
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Unix)]
     [InlineData("INT")]
     [InlineData("TERM")]
     public async Task An_interrupted_demo_ends_its_replicas_and_says_so(string signal)
     {
-        if (OperatingSystem.IsWindows())
-            return;
         using var demo = StartDemo();
         var replicas = Processes.IdsIn(await Processes.LineWithAsync(demo.StandardOutput, "processes run"));
 

@@ -84,7 +84,7 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
         File.Move(cluster.File("away-2"), cluster.File("replica-2.key"));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_replica_that_is_being_stopped_is_started_again()
     {
         (await cluster.UpAsync()).Succeeded();
@@ -94,11 +94,9 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
         Assert.True(said.Contains("r1 started", StringComparison.Ordinal), said);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task A_node_stops_cleanly_on_SIGTERM()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         (await cluster.RunAsync("down")).Succeeded();
         using var node = HotStuffProcess.Start(
             "node", "--config", cluster.File("node.conf"), "--genesis", cluster.File("genesis.json"), "--key", cluster.File("replica-0.key"),

@@ -18,14 +18,12 @@ public sealed class LoneNodeTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Unix)]
     [InlineData("TERM")]
     [InlineData("INT")]
     [InlineData("HUP")]
     public async Task A_node_stops_cleanly_on_a_signal(string signal)
     {
-        if (OperatingSystem.IsWindows())
-            return;
         using var node = HotStuffProcess.Start(Arguments);
         await Processes.LineWithAsync(node.StandardOutput, "ready");
 
@@ -50,11 +48,9 @@ public sealed class LoneNodeTests : IAsyncLifetime
         Assert.DoesNotContain("stopping", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Linux)]
     public async Task The_key_of_a_node_can_come_through_a_pipe_and_still_sign_in_the_next_epoch()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         var keyFile = _directory.File("replica-0.key");
         var key = await File.ReadAllTextAsync(keyFile);
         var (genesis, next) = (_directory.File("genesis.json"), _directory.File("epoch-1.json"));

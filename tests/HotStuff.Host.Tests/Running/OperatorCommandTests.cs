@@ -36,7 +36,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         Assert.Equal("info\n", script.Output);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Unix)]
     public async Task The_log_tail_shows_operator_commands()
     {
         using var tail = HotStuffProcess.Start("pbm", Address(3), "log", "tail", "-n", "0");

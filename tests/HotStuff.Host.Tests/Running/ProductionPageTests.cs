@@ -10,7 +10,7 @@ public sealed partial class ProductionPageTests
 {
     private static readonly string Page = Checkout.Read("docs/deploy/production.md");
 
-    [LinuxFact]
+    [PlatformFact(Needs.Linux)]
     public async Task The_commands_of_the_page_make_a_cluster_that_takes_commands_and_refuses_strangers()
     {
         using var directory = new TemporaryDirectory();
@@ -59,15 +59,4 @@ public sealed partial class ProductionPageTests
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex Check();
-}
-
-/// <summary>A test that needs Linux, which has more than one loopback address.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class LinuxFactAttribute : FactAttribute
-{
-    public LinuxFactAttribute()
-    {
-        if (!OperatingSystem.IsLinux())
-            Skip = "needs Linux";
-    }
 }

@@ -11,26 +11,22 @@ public sealed class PortableTests
     private const string Switch = "DOTNET_EnableHWIntrinsic";
 
     [Fact]
-    public void The_switch_leaves_only_portable_code()
-    {
-        if (Environment.GetEnvironmentVariable(Switch) == "0")
-            Assert.False(Bmi2.X64.IsSupported || ArmBase.Arm64.IsSupported || Vector256.IsHardwareAccelerated);
-    }
-
-    [Fact]
     [Trait("Run", "long")]
     public async Task Portable_code_passes_the_same_tests()
     {
-        // The child process runs every test except this one.
+        // The child process runs this test too, to prove that the switch has turned the preferred instructions off.
         if (Environment.GetEnvironmentVariable(Switch) == "0")
+        {
+            Assert.False(Bmi2.X64.IsSupported || ArmBase.Arm64.IsSupported || Vector256.IsHardwareAccelerated);
             return;
+        }
 
         var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")
         {
             ArgumentList =
             {
                 "vstest", typeof(PortableTests).Assembly.Location,
-                "--TestCaseFilter:FullyQualifiedName~FpTests.Products|FullyQualifiedName~FpTests.Squares|FullyQualifiedName~FpTests.A_wide|FullyQualifiedName~The_pairing_of_the_generators_is_the|FullyQualifiedName~The_switch",
+                "--TestCaseFilter:FullyQualifiedName~FpTests.Products|FullyQualifiedName~FpTests.Squares|FullyQualifiedName~FpTests.A_wide|FullyQualifiedName~The_pairing_of_the_generators_is_the|FullyQualifiedName~PortableTests",
             },
             RedirectStandardOutput = true,
             UseShellExecute = false,

@@ -1,0 +1,23 @@
+namespace HotStuff.Testing;
+
+/// <summary>A feature of the platform without which a test is skipped.</summary>
+public enum Needs
+{
+    /// <summary>File modes, symbolic links or signals.</summary>
+    Unix,
+
+    /// <summary>The /proc file system, or another interface that only Linux has.</summary>
+    Linux,
+
+    /// <summary>The address 127.0.0.2, which macOS lacks by default.</summary>
+    SecondLoopback,
+
+    /// <summary>The address ::1.</summary>
+    IPv6,
+
+    /// <summary>The right to mount a tmpfs.</summary>
+    Mount,
+
+    /// <summary>mkfs.ext4, and the right to mount its image.</summary>
+    DiskImage,
+}

@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace HotStuff.Testing;
+
+/// <summary>A fact that is reported as skipped on a platform that cannot run it.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class PlatformFactAttribute(Needs needs) : FactAttribute
+{
+    public Needs Needs => needs;
+
+    public override string? Skip => Platform.SkipReason(needs);
+}
+
+/// <summary>A theory that is reported as skipped on a platform that cannot run it.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class PlatformTheoryAttribute(Needs needs) : TheoryAttribute
+{
+    public Needs Needs => needs;
+
+    public override string? Skip => Platform.SkipReason(needs);
+}
+
+/// <summary>Probes each feature of the platform once.</summary>
+internal static class Platform
+{
+    private static readonly ConcurrentDictionary<Needs, string?> Reasons = new();
+
+    public static string? SkipReason(Needs needs) => Reasons.GetOrAdd(needs, static feature => feature switch
+    {
+        Needs.Unix when OperatingSystem.IsWindows() => "needs Unix",
+        Needs.Linux when !OperatingSystem.IsLinux() => "needs Linux",
+        Needs.SecondLoopback when !CanBind(IPAddress.Parse("127.0.0.2")) => "needs the loopback address 127.0.0.2",
+        Needs.IPv6 when !CanBind(IPAddress.IPv6Loopback) => "needs IPv6",
+        Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
+        Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
+        _ => null,
+    });
+
+    private static bool CanBind(IPAddress address)
+    {
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(address, port: 0));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    private static bool CanMount(params string[] source)
+    {
+        using var directory = new TemporaryDirectory();
+        return OperatingSystem.IsLinux()
+            && SystemProgram.Run("mount", [.. source, directory.Path]) == 0
+            && SystemProgram.Run("umount", "-l", directory.Path) == 0;
+    }
+
+    private static bool CanMountImage()
+    {
+        using var directory = new TemporaryDirectory();
+        var file = directory.File("disk");
+        using (var image = File.Create(file))
+            image.SetLength(16 * 1024 * 1024);
+        return SystemProgram.Run("mkfs.ext4", "-q", "-F", file) == 0 && CanMount("-o", "loop", file);
+    }
+}
