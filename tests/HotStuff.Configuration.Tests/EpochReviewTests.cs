@@ -111,7 +111,6 @@ public sealed class EpochReviewTests
             ("the signature scheme changes", Next with { Signatures = "bls" }),
             ("each added authority", WithAuthorities(Next, Alpha)),
             ("version 2 of the state machine's rules", Next with { StateMachineVersion = 2 }),
-            ("typed format 2 cannot be undone", Next with { Limits = Next.Limits with { TypedFormat = 2 } }),
             ("forget all but the 1 most", Next with { Limits = Next.Limits with { MaxSessions = 1 } }),
             ("keep fewer results", Next with { Limits = Next.Limits with { MaxBlockBytes = 128 * 1024 } }),
             ("commands above 8 bytes", Next with { Limits = Next.Limits with { MaxCommandBytes = 8 } }),
@@ -127,6 +126,11 @@ public sealed class EpochReviewTests
             EpochReview.Changes(Current, one.Terms),
             line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains(one.Warning, StringComparison.Ordinal)));
     }
+
+    [Fact]
+    public void Raising_the_typed_format_is_a_warning() => Assert.Contains(
+        EpochReview.Changes(Current with { Limits = Current.Limits with { TypedFormat = 1 } }, Next),
+        line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains("typed format 2 cannot be undone", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("a\u001b[2K", "a\\u001b\\u005b2K")]

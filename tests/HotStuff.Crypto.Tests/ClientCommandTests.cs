@@ -76,7 +76,7 @@ public sealed class ClientCommandTests : IDisposable
     {
         var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay alice"u8.ToArray()]);
 
-        Assert.Null(new MessageVerifier(TestChain.Of(4).Genesis).Verify(unsigned.Unchecked()).Reason);
+        Assert.Null(new MessageVerifier(KeyGenerator.Generate("unsigned", 4, signedCommands: false).Genesis).Verify(unsigned.Unchecked()).Reason);
         Assert.Equal(Consensus.Refusal.UnsignedCommands, Refusal(unsigned));
     }
 

@@ -56,8 +56,12 @@ public sealed class HelpTests
             await AssertListedAsync(child, [.. path, child.Name]);
     }
 
-    private static async Task<string[]> HelpAsync(params string[] command) =>
-        (await InProcess.RunAsync([.. command, "--help"])).Succeeded().ReplaceLineEndings("\n").Split('\n');
+    private static async Task<string[]> HelpAsync(params string[] command)
+    {
+        await using var output = new StringWriter { NewLine = "\n" };
+        Assert.Equal(0, await Program.CommandLine.Parse([.. command, "--help"]).InvokeAsync(new() { Output = output }));
+        return output.ToString().Split('\n');
+    }
 
     private static IEnumerable<string> Section(string[] help, string heading) =>
         help.SkipWhile(line => line != $"{heading}:").Skip(1).TakeWhile(line => line.Length > 0).Select(line => line.Split(' ')[2]);

@@ -55,8 +55,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task Mutating_commands_are_logged()
     {
-        Save(Approve(Draft("hotstuff2"), 0, 1, 2), "approved.json");
-        string[] changes = ["epoch draft -p hotstuff2", "epoch approve epoch-1.json", "epoch submit approved.json"];
+        Save(Approve(Draft("chained"), 0, 1, 2), "approved.json");
+        string[] changes = ["epoch draft -p chained", "epoch approve epoch-1.json", "epoch submit approved.json"];
         foreach (var line in changes.Append("epoch status"))
             await LinesAsync(line);
         Log.Lines.Complete();
@@ -79,7 +79,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task The_node_approves_with_its_own_key_and_lists_the_missing_approvals()
     {
-        var next = Draft("hotstuff2");
+        var next = Draft("chained");
         var file = Save(next);
 
         Assert.Equal(
@@ -87,7 +87,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 $"{file}: epoch 1 with r0, r1, r2, r3, digest {next.Digest}",
                 "approved by r1",
                 "changes from epoch 0:",
-                "  changed  protocol: chained -> hotstuff2",
+                "  changed  protocol: hotstuff2 -> chained",
                 "1 of 3 required approvals with keys of epoch 0; missing: r0, r2, r3",
             ],
             await LinesAsync("epoch approve epoch-1.json"));
@@ -102,7 +102,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task Approvals_of_another_operators_file_are_taken_over()
     {
-        var next = Draft("hotstuff2");
+        var next = Draft("chained");
         var file = Save(next);
         Save(Approve(next, 2, 3), "from-bob.json");
 
@@ -116,7 +116,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_review_lists_the_changes_and_signs_nothing()
     {
-        var next = Approve(Draft("hotstuff2"), 2);
+        var next = Approve(Draft("chained"), 2);
         var file = Save(next);
 
         Assert.Equal(
@@ -124,7 +124,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 $"{file}: epoch 1 with r0, r1, r2, r3, digest {next.Digest}",
                 "approved by r2",
                 "changes from epoch 0:",
-                "  changed  protocol: chained -> hotstuff2",
+                "  changed  protocol: hotstuff2 -> chained",
             ],
             await LinesAsync("epoch review epoch-1.json"));
         Assert.Equal([new ReplicaId(2)], NextEpoch.Load(file).Approvers);
@@ -133,7 +133,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_file_that_was_replaced_after_its_review_is_not_approved()
     {
-        var reviewed = Draft("hotstuff2");
+        var reviewed = Draft("chained");
         var file = Save(Draft("basic"));
 
         var problem = await ProblemAsync($"epoch approve epoch-1.json --digest {reviewed.Digest}");
@@ -147,7 +147,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_draft_for_a_distant_epoch_is_not_compared_with_the_current_one()
     {
-        Save(NextEpoch.Draft(Draft("hotstuff2").Configuration, protocol: "chained"));
+        Save(NextEpoch.Draft(Draft("chained").Configuration, protocol: "hotstuff2"));
 
         Assert.EndsWith("it is for epoch 2, and epoch 1 comes next", await ProblemAsync("epoch review epoch-1.json"), StringComparison.Ordinal);
     }
@@ -159,7 +159,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Assert.StartsWith("epoch 0 may not be the current one", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
 
         var later = Node.Status with { Epoch = new Epoch(1) };
-        Node.Others = new ChainStatus(Draft("hotstuff2").Configuration, [later, Node.Status, later, later]);
+        Node.Others = new ChainStatus(Draft("chained").Configuration, [later, Node.Status, later, later]);
         Assert.StartsWith("r1 is in epoch 0, but epoch 1 has begun", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(_directory));
     }
@@ -171,7 +171,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     public async Task Only_files_beside_the_key_file_are_read(string command)
     {
         var elsewhere = Path.Combine(Directory.CreateDirectory(Path.Combine(_directory, "below")).FullName, "epoch-1.json");
-        Draft("hotstuff2").Save(elsewhere);
+        Draft("chained").Save(elsewhere);
 
         foreach (var name in (string[])[elsewhere, "below/epoch-1.json", "../epoch-1.json"])
         {
@@ -187,7 +187,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task An_epoch_is_submitted_or_its_missing_approvals_are_reported()
     {
-        var next = Draft("hotstuff2");
+        var next = Draft("chained");
         Save(next);
         Node.ProposalProblem = next.Problem(Current);
         Assert.Equal(
@@ -202,7 +202,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task No_epoch_is_proposed_while_more_than_f_replicas_run_a_binary_without_epochs()
     {
-        Save(Approve(Draft("hotstuff2"), 0, 1, 2));
+        Save(Approve(Draft("chained"), 0, 1, 2));
         Node.Others = new ChainStatus(Current, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
 
         Assert.Equal("the binary of r2, r3 does not support epochs: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
@@ -237,7 +237,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_draft_has_new_replicas_with_keys_beside_it()
     {
-        var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --protocol hotstuff2");
+        var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --protocol chained");
 
         var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json"));
         Assert.Equal(
@@ -248,7 +248,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
             lines[..2]);
         Assert.StartsWith("r4: on e.example with the ports 5053 (replicas), ", lines[2], StringComparison.Ordinal);
         Assert.Contains("  added    r4 host: e.example", lines);
-        Assert.Equal(("hotstuff2", "e.example"), (next.Configuration.Protocol, next.Configuration.Validators[3].Address.Host));
+        Assert.Equal(("chained", "e.example"), (next.Configuration.Protocol, next.Configuration.Validators[3].Address.Host));
         ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next.Configuration).Dispose();
         Assert.StartsWith(
             $"{_directory}/epoch-1.json: the file already exists; remove it if ", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);

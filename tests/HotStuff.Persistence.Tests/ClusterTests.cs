@@ -23,7 +23,8 @@ public sealed class ClusterTests
         }
         """;
 
-    private static readonly TestClusterOptions Options = new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } };
+    private static readonly TestClusterOptions Options =
+        new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } };
 
     [Fact]
     public async Task The_sample_loses_no_event_when_a_node_crashes_a_replica_loses_its_disk_and_another_hides_events()
@@ -115,7 +116,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task The_client_reports_the_command_limit_the_height_and_an_oversized_answer()
     {
-        await using var chain = await TestCluster.CreateAsync<Verbose>(new() { Chain = ChainOptions.Default, Replicas = 1, Limits = Options.Limits with { MaxCommandBytes = 4096 } });
+        await using var chain = await TestCluster.CreateAsync<Verbose>(Options with { Replicas = 1, Limits = Options.Limits with { MaxCommandBytes = 4096 } });
 
         var result = await chain.Client.SubmitAsync(new byte[1]);
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => chain.Client.QueryAsync(new byte[1]));

@@ -17,7 +17,7 @@ public sealed class ApiTests
         var cluster = await server.Client.GetFromJsonAsync<JsonElement>("/api/v1/cluster");
 
         Assert.Equal(
-            """{"chain":"fake","protocol":"chained","signatures":"ed25519","leaders":"round-robin","self":1,"n":4,"f":1,"quorum":3,"replicas":[""",
+            """{"chain":"fake","protocol":"hotstuff2","signatures":"ed25519","leaders":"round-robin","self":1,"n":4,"f":1,"quorum":3,"replicas":[""",
             cluster.GetRawText()[..(cluster.GetRawText().IndexOf('[', StringComparison.Ordinal) + 1)]);
         Assert.Equal(
             """{"id":3,"host":"127.0.0.1","ports":{"ops":23003,"consensus":23103,"client":23203,"http":23303,"command":23403}}""",

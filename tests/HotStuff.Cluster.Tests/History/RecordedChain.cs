@@ -31,7 +31,8 @@ public sealed class RecordedChain : IAsyncLifetime
 
     public int Commands { get; private set; }
 
-    internal TestNodes Nodes { get; } = new(4, ChainOptions.Default.Limits with { SnapshotBlocks = 16, MaxBlockBytes = 16 * 1024, MaxCommandBytes = 8192 });
+    internal TestNodes Nodes { get; } = new(
+        4, ChainOptions.Default.Limits with { SnapshotBlocks = 16, MaxBlockBytes = 16 * 1024, MaxCommandBytes = 8192, PagedCheckpoints = false });
 
     public string PathOf(string name) => Path.Combine(_files.Path, name);
 

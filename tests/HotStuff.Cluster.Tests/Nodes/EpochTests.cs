@@ -43,7 +43,7 @@ public sealed class EpochTests
         IEpochNode left = nodes.Nodes[3];
         Assert.Equal([left.Self], left.Neighbours.Left);
         Assert.True(left.Neighbours.End > Height.Genesis);
-        var later = Crypto.NextEpoch.Draft(left.Configuration, protocol: "hotstuff2");
+        var later = Crypto.NextEpoch.Draft(left.Configuration, protocol: "chained");
         Assert.Contains("its approval does not count", NotApproved(left, later), StringComparison.Ordinal);
         await nodes.Nodes[3].StopAsync();
     }
@@ -231,7 +231,7 @@ public sealed class EpochTests
         await nodes.StartAsync(0, Settings);
         IEpochNode node = nodes.Nodes[0];
         var present = node.Configuration;
-        var next = Crypto.NextEpoch.Draft(present, protocol: "hotstuff2");
+        var next = Crypto.NextEpoch.Draft(present, protocol: "chained");
 
         Assert.Equal([node.Self], node.Approve(next, "next.json").Approved.ApprovedBy(present));
         Assert.Equal("next.json: it is for epoch 2, and epoch 1 comes next", NotApproved(node, Crypto.NextEpoch.Draft(next.Configuration)));

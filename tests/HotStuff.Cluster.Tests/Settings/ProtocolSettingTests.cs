@@ -21,9 +21,9 @@ public sealed class ProtocolSettingTests
     {
         await using var nodes = new TestNodes(1);
         var refused = await Assert.ThrowsAsync<SettingsException>(() => nodes.StartAsync(0, "protocol = basic"));
-        Assert.Equal("hotstuff.protocol is 'basic'; allowed on this chain: chained, any", refused.Message);
+        Assert.Equal("hotstuff.protocol is 'basic'; allowed on this chain: hotstuff2, any", refused.Message);
 
-        await nodes.StartAsync(0, "protocol = chained");
+        await nodes.StartAsync(0, "protocol = hotstuff2");
     }
 
     private static NodeSettings Read(string settings) => NodeSettings.From(ConfigurationFactory.ParseString(settings).WithFallback(NodeConfiguration.Reference));

@@ -109,7 +109,7 @@ public sealed class CeremonyFileTests : IDisposable
     [Fact]
     public void A_roster_on_which_the_operators_do_not_agree_is_refused()
     {
-        Check("Roster of r1: protocol is basic; allowed: chained, as in this operator's own enrolment", enrolment => enrolment with { Terms = TestCeremony.Terms(4, "basic") });
+        Check("Roster of r1: protocol is basic; allowed: hotstuff2, as in this operator's own enrolment", enrolment => enrolment with { Terms = TestCeremony.Terms(4, "basic") });
         Check("Roster of r1: replicas is 7; allowed: 4, as in this operator's own enrolment", enrolment => enrolment with { Terms = TestCeremony.Terms(7) });
         Check("Roster of r1: body.encryptionKey is \"0000000000000000000000000000000000000000...\"; allowed: an X25519 public key", enrolment => enrolment with { EncryptionKey = new string('0', 64) });
         Check("Roster of r1: replicas[1].consensusPort is 127.0.0.1:5053; allowed: a unique value, and this one is already used by replicas[0].consensusPort", enrolment => enrolment with { Address = PortPlan.Default.Local(0) });

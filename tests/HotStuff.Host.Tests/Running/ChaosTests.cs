@@ -31,7 +31,8 @@ public sealed class ChaosTests : IDisposable
     [PlatformFact(Needs.Unix)]
     public async Task A_replica_that_dies_at_any_of_its_writes_comes_back_and_contradicts_nothing()
     {
-        var output = (await ChaosAsync("--seed", "12", "--faults", "die", "--rounds", "6")).Succeeded();
+        // Full snapshots leave only the crash points of the block store, so that six rounds reach them all.
+        var output = (await WithSnapshotsAsync("whole", "--seed", "12", "--faults", "die", "--rounds", "6")).Succeeded();
 
         Assert.All(
             CrashPoint.Names.Take((int)PersistencePoint.BeforeBatch),
@@ -75,10 +76,12 @@ public sealed class ChaosTests : IDisposable
             Directory.GetFiles("/run/netns", "hotstuff-*").Select(file => int.Parse(Path.GetFileName(file).Split('-')[1])), owner => Assert.True(Processes.IsRunning(owner)));
     }
 
-    private Task<ProcessResult> ChaosAsync(params string[] arguments) => HotStuffProcess.RunAsync(
+    private Task<ProcessResult> ChaosAsync(params string[] arguments) => WithSnapshotsAsync("pages", arguments);
+
+    private Task<ProcessResult> WithSnapshotsAsync(string checkpoints, params string[] arguments) => HotStuffProcess.RunAsync(
         RunningCluster.Bound,
         [
-            "chaos", .. arguments, "--checkpoints", "pages", "--check-every", "4",
+            "chaos", .. arguments, "--checkpoints", checkpoints, "--check-every", "4",
             "--dir", _directory.File("run"), "--json", _directory.File("chaos.json"), "--base-port", $"{FreePorts.BasePort()}",
         ]);
 }
