@@ -72,7 +72,7 @@ internal sealed class TestChain
 
     public Block Child(QuorumCertificate justify, long view, long height, int proposer = 1, Epoch epoch = default) =>
         Block.Create(
-            Id, epoch, new View(view), new Height(height), DateTimeOffset.UnixEpoch, new ReplicaId(proposer), justify, [], []);
+            Id, epoch, new View(view), new Height(height), DateTimeOffset.UnixEpoch, new ReplicaId(proposer), justify, [], [], batchDigests: true);
 
     public Proposal Propose(Block block, TimeoutCertificate? entry = null) => new(
         block, entry, Signers[block.Proposer.Index].Sign(SignedBytes.Proposal(Id, block.Epoch, block.View, block.Id)));

@@ -26,8 +26,7 @@ public sealed class AuctionHouseTests
     [Fact]
     public async Task Bids_continue_while_a_replica_loses_its_disk()
     {
-        await using var cluster = await TestCluster.CreateAsync<AuctionHouse>(
-            new() { Chain = ChainOptions.Default, Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 100 } });
+        await using var cluster = await TestCluster.CreateAsync<AuctionHouse>(new() { Chain = ChainOptions.Default });
         var house = new TypedClient(cluster.Client);
         var lot = await house.SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: 3600));
         await cluster.KillAsync(3, loseDisk: true);

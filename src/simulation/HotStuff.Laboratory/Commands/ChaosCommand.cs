@@ -47,7 +47,7 @@ internal sealed class ChaosCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff chaos",
+        "hotstuff chaos --checkpoints pages",
         "hotstuff chaos --rounds 1000 --seed 7 --dir ./chaos --json chaos.json",
         "hotstuff chaos --faults die,damage --seed 3",
         "hotstuff chaos --state alternating --checkpoints pages",

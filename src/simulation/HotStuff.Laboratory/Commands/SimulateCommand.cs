@@ -64,7 +64,7 @@ internal sealed class SimulateCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff simulate --seeds 1..10000",
+        "hotstuff simulate --protocol hotstuff2 --seeds 1..10000",
         "hotstuff simulate --protocol hotstuff2 --replicas 7 --faults loss,crash,disk --json simulate.json",
         "hotstuff simulate --protocol basic --seed 42 --trace",
         "hotstuff simulate --nodes --seeds 1..200",
