@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using HotStuff.Cluster;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Web;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;

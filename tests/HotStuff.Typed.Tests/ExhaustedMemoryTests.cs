@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
 using Microsoft.Extensions.DependencyInjection;

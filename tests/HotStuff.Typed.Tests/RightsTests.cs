@@ -33,7 +33,8 @@ public sealed class RightsTests
     [Trait("Run", "long")]
     public async Task On_replicas_a_hostile_member_achieves_nothing_and_a_version_begins()
     {
-        await using var cluster = await TestCluster.CreateAsync<Accounts>(new() { Chain = ChainOptions.Default, Authorities = ["alpha", "beta", "gamma"] });
+        await using var cluster = await TestCluster.CreateAsync<Accounts>(
+            new() { Chain = ChainOptions.Default, Authorities = ["alpha", "beta", "gamma"] });
         var alpha = cluster.As("alpha");
 
         await PlayAsync(alpha, cluster.As("beta"), cluster.As("gamma"));

@@ -132,7 +132,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    /// <summary>The next frame; null when the connection has ended.</summary>
+    /// <summary>The next frame, without its signed envelope after GreetAsync; null when the connection has ended.</summary>
     public async Task<(FrameType Type, byte[] Message)?> ReceiveAsync()
     {
         using var deadline = new CancellationTokenSource(Eventually.Deadline);
@@ -140,7 +140,7 @@ internal sealed class RawClient : IDisposable
         while (true)
         {
             if (Frame.TryRead(ref _unread, Frame.MaxReplyBytes, out var type, out var message) == FrameRead.Complete)
-                return (type, message.ToArray());
+                return type == FrameType.Signed && _session is not null ? Unwrap(message) : (type, message.ToArray());
 
             try
             {
@@ -177,6 +177,12 @@ internal sealed class RawClient : IDisposable
     {
         _socket.Dispose();
         _session?.Signer.Dispose();
+    }
+
+    private static (FrameType, byte[]) Unwrap(ReadOnlySequence<byte> envelope)
+    {
+        var signed = Signed.Parser.ParseFrom(envelope);
+        return ((FrameType)signed.Type, signed.Message.ToByteArray());
     }
 
     private static Hello SignedHello(ChainId chain) => new()

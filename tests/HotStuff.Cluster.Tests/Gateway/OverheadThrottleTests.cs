@@ -2,7 +2,6 @@ using System.Net;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;

@@ -28,7 +28,7 @@ public sealed class UnreadAnswersTests
         cluster[0].Enter(chain);
         using var client = await RawClient.GreetAsync(cluster);
         var (type, question, expected) = kind == "queries"
-            ? (FrameType.QueryRequest, (IMessage)new QueryRequest { Id = 1 }, FrameType.Signed)
+            ? (FrameType.QueryRequest, (IMessage)new QueryRequest { Id = 1 }, FrameType.QueryReply)
             : (FrameType.HandoversRequest, new HandoversRequest(), FrameType.Handovers);
         await client.SendAsync(type, question);
         var first = (await client.ReceiveAsync())!.Value;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.StateMachine;

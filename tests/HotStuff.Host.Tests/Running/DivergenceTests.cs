@@ -3,7 +3,6 @@ using System.Text.Json;
 using Akka.Configuration;
 using HotStuff.Client;
 using HotStuff.Cluster;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 

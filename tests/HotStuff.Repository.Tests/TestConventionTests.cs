@@ -1,0 +1,51 @@
+using System.Text.RegularExpressions;
+
+namespace HotStuff.Repository.Tests;
+
+/// <summary>Tests run what users run, and say so when they cannot.</summary>
+public sealed class TestConventionTests
+{
+    private static readonly string[] UsersOfOldFormats =
+    [
+        // Released functions, which keep their results.
+        "SimulatedKeys.cs", "TestCluster.cs",
+        // These copy the formats of a real chain, or draw them from a seed.
+        "Operator.cs", "WarmUp.cs",
+        // Tests of old formats.
+        "ClientCommandTests.cs", "ConnectTests.cs", "DefaultChainTests.cs", "FakeCluster.cs", "GenesisTests.cs",
+    ];
+
+    private static readonly (string Name, string Text)[] Sources =
+    [
+        .. from folder in (string[])["src", "tests", "samples", "templates", "benchmarks", "docs"]
+           from file in FilesIn(Path.Combine(Checkout.Root, folder))
+           where Path.GetExtension(file) is ".cs" or ".md"
+           select (Path.GetFileName(file), File.ReadAllText(file)),
+    ];
+
+    [Fact]
+    public void Only_code_for_old_formats_generates_an_old_chain() =>
+        Assert.Empty(FilesWith(@"KeyGenerator\.Generate\(").Except(UsersOfOldFormats, StringComparer.Ordinal));
+
+    [Fact]
+    public void Every_file_that_starts_a_test_cluster_selects_its_chain()
+    {
+        var users = FilesWith(@"TestCluster\.CreateAsync<\S+>\(");
+
+        Assert.NotEmpty(users);
+        Assert.Empty(users.Except(FilesWith(@"\bChain = "), StringComparer.Ordinal));
+        Assert.Empty(FilesWith(@"TestCluster\.CreateAsync<\S+>\(\)"));
+    }
+
+    [Fact]
+    public void No_test_returns_early_instead_of_skipping() => Assert.DoesNotContain(
+        FilesWith(@"if \(.*(OperatingSystem\.|IsSupported|SystemProgram\.).*\s+return;"),
+        name => name.EndsWith("Tests.cs", StringComparison.Ordinal));
+
+    private static string[] FilesWith(string pattern) =>
+        [.. Sources.Where(file => Regex.IsMatch(file.Text, pattern, RegexOptions.ExplicitCapture, Eventually.Deadline)).Select(file => file.Name)];
+
+    private static IEnumerable<string> FilesIn(string folder) => Directory.GetDirectories(folder)
+        .Where(child => Path.GetFileName(child) is not ("bin" or "obj" or "node_modules"))
+        .SelectMany(FilesIn).Concat(Directory.GetFiles(folder));
+}
