@@ -107,7 +107,7 @@ public abstract class BatchTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Commands_that_are_given_up_while_they_wait_are_not_sent()
+    public async Task Commands_canceled_while_queued_are_not_sent()
     {
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });

@@ -12,7 +12,7 @@ public sealed class ChainHeightsTests
     private readonly ChainHeights _heights = new(First);
 
     [Fact]
-    public void A_height_counts_when_more_replicas_state_it_than_may_lie()
+    public void A_height_is_trusted_once_f_plus_1_replicas_report_it()
     {
         State(500);
         Assert.Equal(0, _heights.Known.Number);

@@ -81,7 +81,7 @@ public sealed class CheapQueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_answer_is_held_for_the_one_that_follows_it()
+    public async Task A_response_is_delayed_to_share_a_batch_with_the_next_one()
     {
         var held = _client.QueryAsync(Followed);
         await DrainAsync();

@@ -48,7 +48,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void A_result_for_a_command_that_was_not_sent_counts_for_nothing()
+    public void A_result_for_an_unsent_command_is_ignored()
     {
         var window = new CommandWindow(Capacity, 1);
         var sink = new Sink();
@@ -82,7 +82,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void Slots_are_used_again_and_again()
+    public void Window_slots_are_reused()
     {
         var window = new CommandWindow(3, 1);
         var sink = new Sink();

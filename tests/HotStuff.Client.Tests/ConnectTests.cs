@@ -29,7 +29,7 @@ public abstract class ConnectTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Another_chain_is_one_clear_line()
+    public async Task Connecting_to_the_wrong_chain_gives_a_one_line_error()
     {
         await using var cluster = await StartAsync("one");
         var (other, _) = KeyGenerator.Generate("other", 4, isSigned, i => cluster.Genesis.Validators[i].Address, cluster.Genesis.Limits);
@@ -114,7 +114,7 @@ public abstract class ConnectTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Options_that_make_no_sense_are_refused()
+    public async Task Invalid_options_are_rejected()
     {
         await using var cluster = await StartAsync();
         var problem = await Assert.ThrowsAsync<ArgumentException>(() => cluster.ConnectAsync(options => options with { MaxOutstanding = 0 }));
@@ -122,7 +122,7 @@ public abstract class ConnectTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_port_in_use_is_one_clear_line()
+    public async Task A_port_in_use_gives_a_one_line_error()
     {
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));

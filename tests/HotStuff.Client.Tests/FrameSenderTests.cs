@@ -86,7 +86,7 @@ public class FrameSenderTests
     }
 
     [Fact]
-    public async Task A_failed_write_ends_it_and_frees_the_queue()
+    public async Task A_failed_write_stops_the_sender_and_frees_its_queue()
     {
         _connection.Gate = new TaskCompletionSource();
         var running = _sender.RunAsync(_connection, CancellationToken.None);

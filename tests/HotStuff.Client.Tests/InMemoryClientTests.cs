@@ -25,7 +25,7 @@ public sealed class InMemoryClientTests
     }
 
     [Fact]
-    public async Task Commands_are_told_a_time_that_never_goes_back_and_random_bytes_of_their_own()
+    public async Task Commands_get_a_monotonic_time_and_their_own_random_bytes()
     {
         var told = new List<CommandContext>();
         var clock = new ManualTime();

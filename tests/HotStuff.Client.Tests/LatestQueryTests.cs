@@ -28,7 +28,7 @@ public sealed class LatestQueryTests
     [InlineData("a5 b5 b6 a0", null)]
     [InlineData("a5 a5 a0 a0", null)]
     [InlineData("a0 a0 - -", null)]
-    public async Task A_result_needs_f_plus_1_replicas_and_a_quorum_that_knows_nothing_later(string replies, string? accepted)
+    public async Task A_read_needs_f_plus_1_equal_results_and_a_quorum_without_a_later_read_index(string replies, string? accepted)
     {
         await using var cluster = await StartAsync();
         foreach (var (replica, reply) in cluster.Replicas.Zip(replies.Split(' ')))
@@ -92,7 +92,7 @@ public sealed class LatestQueryTests
     }
 
     [Fact]
-    public async Task A_later_query_does_not_go_back_behind_the_read()
+    public async Task A_later_query_never_sees_an_older_state_than_the_read()
     {
         await using var cluster = await StartAsync();
         foreach (var replica in cluster.Replicas)

@@ -127,7 +127,7 @@ public abstract class QueryTests(bool isSigned)
     }
 
     [Fact]
-    public async Task The_status_is_each_replicas_own_words_and_null_for_one_that_is_down()
+    public async Task Each_replica_reports_its_own_status_and_one_that_is_down_gives_null()
     {
         await using var cluster = await StartAsync();
         await using var client = await cluster.ConnectToAllAsync();

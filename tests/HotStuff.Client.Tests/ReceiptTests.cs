@@ -77,7 +77,7 @@ public sealed class ReceiptTests
     }
 
     [Fact]
-    public async Task A_receipt_of_a_later_epoch_brings_along_how_the_epochs_before_ended()
+    public async Task A_receipt_of_a_later_epoch_includes_the_earlier_handovers()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 4], renewed: [1]);
@@ -123,7 +123,7 @@ public sealed class ReceiptTests
     }
 
     [Fact]
-    public async Task Whatever_is_changed_in_a_receipt_it_proves_nothing_any_more()
+    public async Task A_modified_receipt_fails_verification()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var other = await FakeCluster.StartAsync(isSigned: true);
@@ -185,11 +185,11 @@ public sealed class ReceiptTests
     }
 
     [Fact]
-    public Task A_file_with_any_damage_is_refused_and_never_an_exception_of_another_kind() => DamageAsync(times: 300);
+    public Task A_damaged_receipt_file_is_rejected_without_an_unexpected_exception() => DamageAsync(times: 300);
 
     [Fact]
     [Trait("Run", "long")]
-    public Task A_file_with_any_of_much_damage_is_refused() => DamageAsync(times: 2000);
+    public Task Many_randomly_damaged_receipt_files_are_rejected() => DamageAsync(times: 2000);
 
     private static async Task DamageAsync(int times)
     {

@@ -36,7 +36,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task The_copies_of_an_unanswered_batch_double_until_all_replicas_get_one()
+    public async Task Retries_of_an_unanswered_batch_go_to_twice_as_many_replicas_each_time()
     {
         var time = new ManualTime();
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned, size: 13);
@@ -54,7 +54,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task The_first_copies_get_past_silent_neighbours_of_the_gateway()
+    public async Task The_first_retries_skip_silent_neighbours_of_the_gateway()
     {
         var time = new ManualTime();
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned, size: 13);
@@ -204,7 +204,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Megabytes_at_a_gateway_that_hangs_while_others_answer_are_sent_again_at_once()
+    public async Task A_large_backlog_at_a_hung_gateway_is_retried_at_once_if_others_respond()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();

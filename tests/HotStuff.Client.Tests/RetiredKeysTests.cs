@@ -72,7 +72,7 @@ public sealed class RetiredKeysTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_receipt_is_held_against_the_epochs_in_the_genesis_file()
+    public async Task A_receipt_is_checked_against_the_epochs_in_the_genesis_file()
     {
         await using var client = await _cluster.ConnectAsync();
         var proven = await client.SubmitWithReceiptAsync(Command).Soon();

@@ -64,7 +64,7 @@ public abstract class StateProofTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Whatever_is_changed_in_a_proof_it_proves_nothing_any_more()
+    public async Task A_modified_proof_fails_verification()
     {
         await using var cluster = await StartAsync(Entries);
         await using var client = await cluster.ConnectToAllAsync();

@@ -53,7 +53,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     [InlineData("start")]
     [InlineData("session")]
     [InlineData("signer")]
-    public async Task A_replayed_page_does_not_count_if_it_has_another(string part)
+    public async Task A_replayed_page_with_a_mismatched_field_is_ignored(string part)
     {
         var ofFirstSigner = Page(Start, 9);
         await PushAsync([0, 1], () => part switch

@@ -14,7 +14,7 @@ public sealed class UnorderedDenialTests
     [InlineData("lag")]
     [InlineData("are in another epoch")]
     [InlineData("give other reasons")]
-    public async Task One_liar_cannot_deny_a_command_with_the_help_of_replicas_that(string others)
+    public async Task One_liar_cannot_deny_a_command_with_the_help_of_lagging_or_disagreeing_replicas(string others)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = await cluster.ConnectToAllAsync();

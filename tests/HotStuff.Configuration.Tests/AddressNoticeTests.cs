@@ -10,7 +10,7 @@ public sealed class AddressNoticeTests
     private static readonly ReplicaAddress Moved = Chain.Genesis.Validators[2].Address with { Host = "new.example" };
 
     [Fact]
-    public void A_notice_comes_back_as_it_was_and_only_its_replica_can_have_signed_it()
+    public void A_notice_round_trips_and_needs_the_signature_of_its_replica()
     {
         var notice = Say(2, 7);
         var read = AddressNotice.TryDecode(notice.Encode())!;
@@ -33,7 +33,7 @@ public sealed class AddressNoticeTests
     }
 
     [Fact]
-    public void Of_two_notices_the_later_one_holds()
+    public void The_later_of_two_notices_wins()
     {
         var book = new AddressBook();
         var validator = Chain.Genesis.Validators[2];

@@ -27,7 +27,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_old_file_stays_under_a_name_that_says_its_last_epoch_and_the_new_one_gets_its_mode()
+    public void The_old_key_file_is_renamed_after_its_last_epoch_and_the_new_one_inherits_its_mode()
     {
         var old = File.ReadAllBytes(KeyFile);
         if (!OperatingSystem.IsWindows())

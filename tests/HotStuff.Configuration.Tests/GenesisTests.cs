@@ -34,7 +34,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void Checkpoints_of_pages_make_another_chain_and_only_they_are_named_in_the_file()
+    public void Incremental_snapshots_change_the_chain_id_and_are_written_only_when_enabled()
     {
         var paged = Genesis.Create(
             _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures, _genesis.Limits with { PagedCheckpoints = true },
@@ -48,7 +48,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void A_limit_of_results_makes_another_chain_and_is_in_the_file_only_where_there_is_one()
+    public void A_result_limit_changes_the_chain_id_and_is_written_only_when_set()
     {
         var limited = Genesis.Create(
             _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures, _genesis.Limits with { MaxResultBytes = 1 << 20 },
@@ -66,7 +66,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("a.example:5053", "which has a port")]
     [InlineData("10.0.0.300", "which is not a valid IPv4 address")]
     [InlineData("fe80::x", "which is not a valid IPv6 address")]
-    public void A_host_that_cannot_be_one_is_refused_with_the_reason(string host, string problem)
+    public void An_invalid_host_is_rejected_with_the_reason(string host, string problem)
     {
         var refused = Assert.Throws<ConfigurationProblemException>(() => AddressAt(host));
 
@@ -110,7 +110,7 @@ public sealed class GenesisTests : IDisposable
         "b252709310b61307258d623c580b1cde35791bf98a712db4ef0c6cc839471f2d", With(limits: _genesis.Limits with { SignedCommands = true }).ChainId.Hash.ToString());
 
     [Fact]
-    public void Clients_of_a_new_chain_sign_and_those_of_a_file_that_does_not_name_them_do_not()
+    public void New_chains_have_signed_commands_and_files_without_a_clients_entry_do_not()
     {
         var signed = KeyGenerator.Generate("new", 4).Genesis;
         signed.Save(FilePath);
@@ -176,7 +176,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void The_chain_id_is_the_same_wherever_replicas_live()
+    public void The_chain_id_does_not_depend_on_addresses()
     {
         var moved = With(validators: _genesis.Validators.Select(v => v with { Address = new ReplicaAddress("10.0.0.9", PortPlan.From(30_000).Of(v.Replica.Index)) }));
 
@@ -185,7 +185,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void Keys_in_capital_digits_are_the_same_keys()
+    public void Hexadecimal_keys_are_case_insensitive()
     {
         var capital = With(validators: _genesis.Validators.Select(v => v with { IdentityKey = v.IdentityKey.ToUpperInvariant() }));
 
@@ -229,7 +229,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("validators.1.clientPort", "65536", "validators[1].clientPort is 65536; allowed: 1 to 65535")]
     [InlineData("validators.1.opsPort", "4053", "validators[1].opsPort is 127.0.0.1:4053; allowed: a unique value, and this one is already used by validators[0].opsPort")]
     [InlineData("validators.1.name", "\"x\"", "validators[1].name is not a known key; allowed: ")]
-    public void A_malformed_genesis_is_one_line_that_says_what_is_wrong(string key, string? value, string expected)
+    public void A_malformed_genesis_gives_a_one_line_error_that_says_what_is_wrong(string key, string? value, string expected)
     {
         var root = JsonNode.Parse(Saved())!;
         JsonEdit.Set(root, key, value);
@@ -256,7 +256,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("[]", "the file holds a list; allowed: one JSON object")]
     [InlineData("{\"version\":1,\"version\":1}", "the file is not JSON: ")]
     [InlineData("{\"version\":1,\"chain\":\"\\ud800\"}", "the file is not JSON: ")]
-    public void A_file_that_is_not_one_json_object_is_one_line(string content, string expected)
+    public void A_file_that_is_not_one_json_object_gives_a_one_line_error(string content, string expected)
     {
         var message = ProblemWith(content);
 
@@ -269,7 +269,7 @@ public sealed class GenesisTests : IDisposable
         $"{FilePath}: the file is longer than the limit of 33554432 bytes", ProblemWith(Saved() + new string(' ', 32 * Genesis.MaxFileBytes)));
 
     [Fact]
-    public void A_file_that_cannot_be_read_or_written_is_one_line()
+    public void A_file_that_cannot_be_read_or_written_gives_a_one_line_error()
     {
         var nowhere = _directory.File("none/genesis.json");
 
@@ -280,7 +280,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_genesis_file_loads_or_is_one_line()
+    public void A_damaged_genesis_file_loads_or_gives_a_one_line_error()
     {
         var saved = System.Text.Encoding.UTF8.GetBytes(Saved());
         Gen.Select(Gen.Int[0, saved.Length - 1], Gen.Byte).Sample(

@@ -39,7 +39,7 @@ public sealed class KeyLockTests : IDisposable
     }
 
     [Fact]
-    public void A_key_is_free_again_when_the_lock_is_given_back_and_other_keys_are_free_all_the_time()
+    public void Releasing_a_lock_frees_its_key_and_other_keys_are_unaffected()
     {
         var first = KeyLock.Acquire(Key);
         AssertRefused(Key);
@@ -52,7 +52,7 @@ public sealed class KeyLockTests : IDisposable
     }
 
     [PlatformFact(Needs.Unix)]
-    public void A_key_is_the_same_by_whatever_link_it_is_named()
+    public void A_lock_also_covers_symbolic_links_to_the_key()
     {
         var link = _directory.File("link.key");
         File.CreateSymbolicLink(link, Key);
@@ -61,7 +61,7 @@ public sealed class KeyLockTests : IDisposable
     }
 
     [Fact]
-    public void A_lock_file_that_was_left_and_that_this_user_may_only_read_is_locked_all_the_same()
+    public void A_stale_read_only_lock_file_can_still_be_locked()
     {
         KeyLock.Acquire(Key).Dispose();
         new FileInfo(Key + ".lock").IsReadOnly = true;
@@ -91,7 +91,7 @@ public sealed class KeyLockTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_is_not_there_is_one_clear_line()
+    public void A_key_that_is_missing_gives_a_one_line_error()
     {
         foreach (var nowhere in new[] { _directory.File("replica-2.key"), _directory.File("nowhere/replica-2.key") })
         {

@@ -33,7 +33,7 @@ public sealed class MemberChangesTests
     }
 
     [Fact]
-    public void The_new_keys_of_a_replica_that_stays_wait_beside_the_ones_that_it_has()
+    public void Rotated_keys_are_stored_beside_the_current_key_file()
     {
         var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-").FullName;
         try
@@ -55,7 +55,7 @@ public sealed class MemberChangesTests
     [Theory]
     [InlineData(null, "replica-4.key", "delete it if its epoch was never submitted, or a different epoch began instead")]
     [InlineData("2", "replica-2.key.next", RenewedKeyFile.WhatToDo)]
-    public void Keys_of_a_draft_that_was_given_up_are_named_and_nothing_is_written(string? rotated, string keyFile, string whatToDo)
+    public void Leftover_keys_of_an_abandoned_draft_are_reported_and_nothing_is_written(string? rotated, string keyFile, string whatToDo)
     {
         var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-");
         try

@@ -97,7 +97,7 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void A_file_comes_back_as_it_was_and_approvals_of_several_operators_are_put_together()
+    public void An_epoch_file_round_trips_and_approvals_are_merged()
     {
         var path = Path.GetTempFileName();
         try

@@ -10,7 +10,7 @@ public sealed class PortPlanTests
     }
 
     [Fact]
-    public void A_base_port_moves_all_of_them()
+    public void A_base_port_shifts_all_ports()
     {
         Assert.Equal(new ReplicaPorts(20_002, 20_102, 20_202, 20_302, 20_402), PortPlan.From(20_000).Of(2));
         Assert.Equal(65_535, PortPlan.From(PortPlan.MaxBasePort).Of(PortPlan.Stride - 1).Command);
@@ -43,7 +43,7 @@ public sealed class PortPlanTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(PortPlan.MaxBasePort + 1)]
-    public void A_base_port_out_of_range_is_one_line(int basePort)
+    public void A_base_port_out_of_range_gives_a_one_line_error(int basePort)
     {
         var problem = Assert.Throws<ConfigurationProblemException>(() => PortPlan.From(basePort));
 

@@ -81,7 +81,7 @@ public sealed class ReplicaKeyFileTests : IDisposable
         "shareSecret is the secret of a different key; allowed: the secret of validators[2].shareKey of the genesis file; "
         + ReplicaKeyFile.IfRenewed)]
     [InlineData("comment", "\"c0ffee\"", "comment is not a known key; allowed: version, chainId, replica, identitySecret, shareSecret")]
-    public void A_malformed_key_file_is_one_line_without_the_secret(string key, string? value, string expected)
+    public void A_malformed_key_file_gives_a_one_line_error_without_the_secret(string key, string? value, string expected)
     {
         ReplicaKeyFile.Save(FilePath, _chain.Keys[2]);
         var root = JsonNode.Parse(File.ReadAllText(FilePath))!;

@@ -21,7 +21,7 @@ public sealed class SavedFileTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void Genesis_key_token_and_certificate_files_are_read_in_whatever_Unicode_they_were_saved(string encoding, bool isMarked)
+    public void Genesis_key_token_and_certificate_files_are_read_in_any_Unicode_encoding(string encoding, bool isMarked)
     {
         var chain = KeyGenerator.Create("saved", 4);
         var (genesisFile, keyFile) = (_directory.File("genesis.json"), _directory.File("r0.key"));

@@ -14,7 +14,7 @@ public sealed class AbandonedBranchTests
     [InlineData("proposals")]
     [InlineData("blocks")]
     [InlineData("checkpoint")]
-    public void A_replica_that_knows_the_end_of_its_epoch_commits_only_what_leads_there(string offered)
+    public void A_replica_that_knows_its_closing_block_commits_only_the_ancestors_of_that_block(string offered)
     {
         var (unaware, aware) = (_inputs.Started(0), _inputs.Started(0));
         var end = new EndStatement(Epoch.Genesis, new Height(9), new BlockId(Digest.Of([1])), default, default);

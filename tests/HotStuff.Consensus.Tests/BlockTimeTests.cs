@@ -70,7 +70,7 @@ public class BlockTimeTests
     }
 
     [Fact]
-    public void A_block_from_before_its_parent_does_not_fit()
+    public void A_block_with_an_earlier_time_than_its_parent_is_rejected()
     {
         var first = Timed(_inputs.Genesis, 1, Noon);
 
@@ -81,7 +81,7 @@ public class BlockTimeTests
     }
 
     [Fact]
-    public void A_block_is_read_only_where_blocks_of_its_kind_belong()
+    public void A_block_is_decoded_only_on_chains_that_allow_its_version()
     {
         var (timed, untimed) = (Timed(_inputs.Genesis, 1, Noon.AddMicroseconds(1_500)), _inputs.Child(_inputs.Genesis, 1));
         var (chain, released) = (_inputs.Committee.Chain, new ProtocolLimits());

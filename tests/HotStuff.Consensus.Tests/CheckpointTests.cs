@@ -75,7 +75,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Another_block_than_the_certified_one_is_no_root()
+    public void A_block_that_does_not_match_the_checkpoint_cannot_become_the_root()
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3);
         var certificate = Certificate(chain[1]);

@@ -30,7 +30,7 @@ public class CommandSegmentTests
         });
 
     [Fact]
-    public void A_row_of_segments_is_read_exactly() =>
+    public void Consecutive_segments_are_decoded_exactly() =>
         GenCommands.List[0, 5].Sample(rows =>
         {
             var segments = rows.Select((commands, i) => Create(1, 1 + (100 * i), commands)).ToList();

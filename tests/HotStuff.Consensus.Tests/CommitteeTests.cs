@@ -46,7 +46,7 @@ public class CommitteeTests
     }
 
     [Fact]
-    public void Elections_and_rules_are_found_by_the_names_that_they_have_and_no_other()
+    public void Elections_and_rules_are_looked_up_by_their_exact_names()
     {
         Assert.All(LeaderElections.Names, name => Assert.Equal(name, LeaderElections.Create(name, Of(4))!.Name));
         Assert.All(ProtocolRules.Names, name => Assert.Equal(name, ProtocolRules.Create(name)!.Name));

@@ -78,7 +78,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void A_committee_knows_its_members_by_their_lasting_numbers()
+    public void A_committee_identifies_members_by_their_permanent_ids()
     {
         var committee = new Committee(default, new Epoch(1), [new(0), new(2), new(7), new(9)]);
 

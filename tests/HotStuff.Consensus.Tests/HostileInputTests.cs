@@ -359,7 +359,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void Commands_that_no_block_can_hold_or_for_which_there_is_no_room_are_refused_to_their_clients_only()
+    public void Commands_that_no_block_can_hold_or_for_which_there_is_no_capacity_are_refused_to_their_clients_only()
     {
         var limits = new ProtocolLimits { MaxBlockCommands = 2 };
         var replica = _inputs.Started(3, new ReplicaOptions { Limits = limits, MempoolCommands = 2 });

@@ -45,7 +45,7 @@ public class LateBlockTests
     }
 
     [Fact]
-    public void A_proposer_pushes_out_only_its_own_blocks_whose_parents_are_missing()
+    public void A_proposer_evicts_only_its_own_orphan_blocks()
     {
         var replica = _inputs.Started(0);
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 6, 10, 14, 18, 22);

@@ -12,7 +12,7 @@ public class MempoolSharesTests
     private readonly Mempool _mempool = new(new MempoolBounds(OwnCommands: 10, OwnBytes: 10_000, PeerCommands: 10, PeerBytes: 10_000));
 
     [Fact]
-    public void A_peer_that_has_used_its_room_leaves_that_of_the_own_clients_and_of_other_peers_free()
+    public void A_peer_that_fills_its_share_leaves_the_shares_of_local_clients_and_other_peers_free()
     {
         for (var i = 1; i <= 10; i++)
             Assert.True(_mempool.Add(Commands(client: 100, first: i), Greedy));
@@ -91,7 +91,7 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void All_peers_together_have_as_much_room_as_the_own_clients_and_each_has_room_for_a_block()
+    public void Peers_together_get_the_capacity_of_local_clients_and_each_at_least_one_block()
     {
         var limits = new ProtocolLimits { MaxBlockCommands = 100, MaxBlockBytes = 100_000 };
         var options = new ReplicaOptions { Limits = limits, MempoolCommands = 3_000, MempoolBytes = 3_000_000 };

@@ -66,7 +66,7 @@ public class MempoolTests
     }
 
     [Fact]
-    public void Own_segments_are_picked_apart_from_those_of_others()
+    public void Local_segments_can_be_picked_separately_from_forwarded_ones()
     {
         var own = Commands(client: 1, first: 1);
         _mempool.Add(Commands(client: 2, first: 1), own: false);
@@ -91,7 +91,7 @@ public class MempoolTests
     }
 
     [Fact]
-    public void Own_segments_that_wait_are_overdue_at_every_other_call()
+    public void Pending_local_segments_are_overdue_at_every_second_check()
     {
         var own = Commands(client: 1, first: 1);
         _mempool.Add(own, own: true);
@@ -108,7 +108,7 @@ public class MempoolTests
     }
 
     [Fact]
-    public void A_segment_that_was_passed_on_to_this_replica_becomes_its_own_when_a_client_brings_it()
+    public void A_forwarded_segment_becomes_local_when_a_client_submits_it()
     {
         var segment = Commands(client: 1, first: 1);
         _mempool.Add(segment, own: false);

@@ -205,7 +205,7 @@ public class PacemakerTests
     }
 
     [Fact]
-    public void When_the_dead_are_back_views_last_as_long_as_their_timeouts_demand()
+    public void Views_use_the_full_backoff_again_when_dead_replicas_return()
     {
         var pacemaker = Create(16);
         pacemaker.TolerateLost(1);

@@ -136,7 +136,7 @@ public sealed class RecoveryTests
     [InlineData("vote")]
     [InlineData("complaint")]
     [InlineData("proposal")]
-    public void A_signature_that_its_record_does_not_know_makes_it_wait_for_a_quorum_of_others_and_vote_for_nothing_up_to_two_views_above_all_it_hears(string kind)
+    public void A_replica_with_a_stale_record_waits_for_a_quorum_and_abstains_until_two_views_above_the_highest_reported(string kind)
     {
         var (replica, _) = Start(3);
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4);

@@ -42,7 +42,7 @@ public class ReputationTests
     }
 
     [Fact]
-    public void A_replica_that_came_back_and_got_a_block_built_upon_is_like_any_other()
+    public void A_replica_regains_its_reputation_once_its_block_is_extended()
     {
         var block = Extend(Leaders, Extend(Leaders, _inputs.Genesis, 1), 3);
         while (block.View <= block.Suspensions.Select(suspension => suspension.Until).FirstOrDefault() || Leaders.LeaderAfter(block).Index != 2)

@@ -9,7 +9,7 @@ public class ShuffledTests
     private Shuffled Leaders => new(_inputs.Committee);
 
     [Fact]
-    public void The_order_of_each_round_is_fixed_for_good_because_chains_depend_on_it()
+    public void The_order_of_each_round_is_fixed_permanently_because_chains_depend_on_it()
     {
         var leaders = Leaders;
 
@@ -123,7 +123,7 @@ public class ShuffledTests
     }
 
     [Fact]
-    public void Suspensions_that_begin_in_one_round_end_apart()
+    public void Suspensions_that_start_in_one_round_expire_at_different_times()
     {
         var block = _inputs.Genesis;
         while (block.Suspensions.Length < 2)

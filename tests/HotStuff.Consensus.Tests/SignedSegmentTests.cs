@@ -64,7 +64,7 @@ public class SignedSegmentTests
         });
 
     [Fact]
-    public void An_identifier_says_when_its_session_was_born_and_is_bound_to_chain_birth_and_key()
+    public void A_session_id_contains_its_start_height_and_is_bound_to_chain_height_and_key()
     {
         var key = Client.PublicKey.ToArray();
         var client = ClientId.Of(Chain, new Height(ClientId.MaxBirth), key);

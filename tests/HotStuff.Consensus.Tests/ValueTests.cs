@@ -9,7 +9,7 @@ public class ValueTests
     private static readonly Gen<UInt128> Numbers = Gen.Select(Gen.ULong, Gen.ULong, (high, low) => new UInt128(high, low));
 
     [Fact]
-    public void A_digest_gives_back_its_bytes_and_is_equal_to_no_other() => Gen.Select(Bytes, Bytes).Sample((one, other) =>
+    public void A_digest_round_trips_and_differs_from_other_digests() => Gen.Select(Bytes, Bytes).Sample((one, other) =>
     {
         var digest = new Digest(one);
 

@@ -72,7 +72,7 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void Where_clients_do_not_sign_nothing_is_asked_of_them()
+    public void Unsigned_chains_do_not_check_client_signatures()
     {
         var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay alice"u8.ToArray()]);
 
@@ -98,7 +98,7 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void More_sessions_than_are_remembered_verify_all_the_same()
+    public void Sessions_beyond_the_key_cache_still_verify()
     {
         var keys = new ClientKeys();
         for (var round = 0; round < 3; round++)

@@ -122,7 +122,7 @@ public sealed class MessageVerifierTests
     }
 
     [Fact]
-    public void A_signature_of_another_chain_is_worth_nothing()
+    public void A_signature_of_another_chain_is_invalid()
     {
         var other = TestChain.Other(4);
         var statement = TestChain.Statement(5);
@@ -197,7 +197,7 @@ public sealed class MessageVerifierTests
     }
 
     [Fact]
-    public void Verified_votes_and_own_votes_cost_nothing_when_they_come_back()
+    public void Own_and_already_verified_votes_are_not_verified_again()
     {
         var known = new ShareCache();
         var scheme = (Ed25519QuorumScheme)_chain.Genesis.CreateScheme(known);

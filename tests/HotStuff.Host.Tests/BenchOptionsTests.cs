@@ -19,7 +19,7 @@ public sealed class BenchOptionsTests
     [InlineData(
         "--client-key is for a chain with authorities, which bench does not start; it needs --genesis", "--client-key", "x", "--grant", "x")]
     [InlineData("--grant is missing; --client-key gives no rights without it", "--genesis", "x", "--client-key", "x")]
-    public void Options_that_do_not_go_together_are_refused_in_one_line(string line, params string[] arguments)
+    public void Options_that_conflict_are_refused_in_one_line(string line, params string[] arguments)
     {
         var refused = Assert.Throws<ProblemException>(() => Read(arguments));
 

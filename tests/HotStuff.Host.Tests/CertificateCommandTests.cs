@@ -30,7 +30,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_is_there_stays()
+    public async Task An_existing_certificate_is_not_overwritten()
     {
         await RunAsync("alice", "--operator", "--ca", _directory.File("ca.key"), "--new-ca", "--out", _directory.Path);
         var first = await File.ReadAllTextAsync(_directory.File("alice.pem"));
@@ -57,7 +57,7 @@ public sealed class CertificateCommandTests : IDisposable
     [Theory]
     [InlineData("a:8080", "which has a port")]
     [InlineData("not a host", "allowed: a host name or an IP address, or with --operator any name")]
-    public async Task A_node_has_a_host_name(string name, string problem)
+    public async Task A_node_certificate_needs_a_valid_host_name(string name, string problem)
     {
         var result = await RunAsync(name, "--ca", _directory.File("ca.key"));
 
@@ -66,7 +66,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task An_operator_has_no_path_for_a_name()
+    public async Task An_operator_name_cannot_be_a_path()
     {
         var result = await RunAsync("../alice", "--operator", "--ca", _directory.File("ca.key"), "--out", _directory.File("certificates"));
 

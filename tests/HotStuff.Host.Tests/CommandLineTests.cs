@@ -65,7 +65,7 @@ public sealed class CommandLineTests
     [InlineData("--misbehave is 'lazy'; allowed: silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock, improvise", "node", "--misbehave", "lazy")]
     [InlineData("DELTA is 'much'; allowed: a whole number of 64 bits", "kv", "incr", "a", "much")]
     [InlineData("'--speed' is not a command or option of 'bench'; --help lists them", "bench", "--speed", "9")]
-    public async Task Bad_usage_is_one_line_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
+    public async Task Bad_usage_gives_a_one_line_error_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
     {
         var result = await InProcess.RunAsync(arguments);
 
@@ -96,7 +96,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task A_command_that_does_not_exist_is_one_line() => Assert.Equal(
+    public async Task A_command_that_does_not_exist_gives_a_one_line_error() => Assert.Equal(
         "hotstuff: 'dmeo' is not a command or option of 'hotstuff'; --help lists them",
         (await HotStuffProcess.RunAsync("dmeo")).FailedWith(2));
 
@@ -111,7 +111,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task A_directory_with_something_in_it_is_refused_by_chaos()
+    public async Task Chaos_rejects_a_non_empty_directory()
     {
         using var directory = new TemporaryDirectory();
         await File.WriteAllTextAsync(directory.File("mine"), "precious");
@@ -140,7 +140,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void Every_example_in_the_help_can_be_typed()
+    public void Every_example_in_the_help_parses()
     {
         var examples = Program.CommandLine.Create().Subcommands.SelectMany(command => (Command[])[command, .. command.Subcommands])
             .OfType<HostCommand>().SelectMany(command => command.Examples).ToArray();

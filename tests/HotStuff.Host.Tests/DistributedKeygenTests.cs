@@ -41,7 +41,7 @@ public sealed class DistributedKeygenTests : IDisposable
     [Theory]
     [InlineData("--chain=payments", 4_000)]
     [InlineData("--wide", 32_000)]
-    public async Task On_the_chain_of_a_ceremony_clients_sign_as_on_every_new_one(string option, int blockCommands)
+    public async Task A_ceremony_creates_a_chain_with_signed_commands(string option, int blockCommands)
     {
         (await RunAsync(0, "--replicas", "1", option)).Succeeded();
 
@@ -50,7 +50,7 @@ public sealed class DistributedKeygenTests : IDisposable
     }
 
     [Fact]
-    public async Task A_round_that_waits_says_for_whom_keeps_its_secrets_private_and_can_be_run_again()
+    public async Task A_waiting_round_names_the_missing_operators_keeps_its_secrets_private_and_can_be_repeated()
     {
         Assert.EndsWith("waiting for roster of r0; run the same command again when the files are there\n", (await RunAsync(1, "--replicas", "2")).Succeeded(), StringComparison.Ordinal);
         var state = Out(1, "replica-1.ceremony");
@@ -72,7 +72,7 @@ public sealed class DistributedKeygenTests : IDisposable
     }
 
     [Fact]
-    public async Task A_finished_ceremony_stays_as_it_is_and_a_bad_file_is_one_line()
+    public async Task A_finished_ceremony_stays_as_it_is_and_a_bad_file_gives_a_one_line_error()
     {
         Assert.Contains("genesis.json: chain hotstuff, 1 replicas, bls", (await RunAsync(0, "--replicas", "1")).Succeeded(), StringComparison.Ordinal);
         var key = await File.ReadAllTextAsync(Out(0, "replica-0.key"));
@@ -96,7 +96,7 @@ public sealed class DistributedKeygenTests : IDisposable
         + "the ceremony generates keys for bls signatures, which this protocol does not support",
         "--distributed", "--protocol", "fast")]
     [InlineData("--without is only for keygen --distributed", "--without", "1")]
-    public async Task Bad_usage_is_one_line(string line, params string[] arguments) =>
+    public async Task Bad_usage_gives_a_one_line_error(string line, params string[] arguments) =>
         Assert.Equal($"hotstuff: {line}", (await InProcess.RunAsync(["keygen", .. arguments])).FailedWith(2));
 
     private string Out(int replica, string file) => Path.Combine(_directory.File($"out-{replica}"), file);

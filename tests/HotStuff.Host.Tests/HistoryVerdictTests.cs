@@ -8,7 +8,7 @@ namespace HotStuff.Host.Tests;
 public sealed class HistoryVerdictTests
 {
     [Fact]
-    public void A_history_of_one_server_is_linearizable_and_has_nothing_to_show()
+    public void The_history_of_a_single_server_is_linearizable()
     {
         var verdict = HistoryVerdict.Of([Increment(0, 10, 1), Increment(5, 15, 2)]);
 
@@ -18,7 +18,7 @@ public sealed class HistoryVerdictTests
     }
 
     [Fact]
-    public void The_offending_part_of_another_history_is_shown()
+    public void The_offending_part_of_a_non_linearizable_history_is_shown()
     {
         var client = Increment(0, 0, 1).Client;
 

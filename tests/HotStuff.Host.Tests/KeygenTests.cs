@@ -49,7 +49,7 @@ public sealed class KeygenTests
     }
 
     [Fact]
-    public async Task Keys_that_are_there_are_not_overwritten_unless_forced()
+    public async Task Existing_keys_are_not_overwritten_unless_forced()
     {
         using var directory = new TemporaryDirectory();
         (await HotStuffProcess.RunAsync("keygen", "--out", directory.Path)).Succeeded();
@@ -92,7 +92,7 @@ public sealed class KeygenTests
     [InlineData("http://localhost", "http://localhost', which is a URL")]
     [InlineData("10.0.0.300", "10.0.0.300', which is not a valid IPv4 address")]
     [InlineData("a:5053", "a:5053', which has a port")]
-    public async Task A_host_that_cannot_be_one_is_named(string host, string problem)
+    public async Task An_invalid_host_is_reported(string host, string problem)
     {
         using var directory = new TemporaryDirectory();
 

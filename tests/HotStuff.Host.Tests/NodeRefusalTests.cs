@@ -18,7 +18,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task An_unknown_key_in_the_configuration_is_named()
+    public async Task An_unknown_key_in_the_configuration_is_reported()
     {
         await File.WriteAllTextAsync(_directory.File("node.conf"), "hotstuff { durabilty = os }");
 
@@ -26,7 +26,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_value_that_is_not_allowed_is_named()
+    public async Task A_value_that_is_not_allowed_is_reported()
     {
         await File.WriteAllTextAsync(_directory.File("node.conf"), "hotstuff { durability = paper }");
 
@@ -106,7 +106,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_data_directory_that_cannot_be_used_is_named_with_its_key()
+    public async Task A_data_directory_that_cannot_be_used_is_reported_with_its_key()
     {
         var refusal = await RefusalAsync("--data", _directory.File("genesis.json"));
 
@@ -115,7 +115,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_log_file_that_cannot_be_written_is_named_with_its_key() => Assert.Equal(
+    public async Task A_log_file_that_cannot_be_written_is_reported_with_its_key() => Assert.Equal(
         $"hotstuff: hotstuff.log-file.path is '{_directory.Path}', which cannot be written: it is a directory; allowed: a file",
         (await InProcess.RunAsync(Arguments("--log-file", _directory.Path))).FailedWith(2));
 
@@ -125,7 +125,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [InlineData("clientPort", "hotstuff.gateway.port")]
     [InlineData("commandPort", "hotstuff.commands.port")]
     [Trait("Run", "long")]
-    public async Task A_port_in_use_is_named_with_its_key(string port, string key)
+    public async Task A_port_in_use_is_reported_with_its_key(string port, string key)
     {
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
@@ -201,7 +201,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_key_file_that_is_not_there_is_named()
+    public async Task A_key_file_that_is_missing_is_reported()
     {
         Assert.Contains("replica-9.key", await RefusalAsync("--key", _directory.File("replica-9.key")), StringComparison.Ordinal);
     }

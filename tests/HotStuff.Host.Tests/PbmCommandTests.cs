@@ -27,7 +27,7 @@ public sealed class PbmCommandTests
     [InlineData("", "127.0.0.1", 9110, "")]
     [InlineData("node-3:9113", "node-3", 9113, "")]
     [InlineData("[::1]:9113 cluster leave -a host:4053", "::1", 9113, "cluster leave -a host:4053")]
-    public void The_first_word_is_where_the_node_is_if_it_has_a_colon(string line, string host, int port, string command)
+    public void A_first_argument_with_a_colon_is_the_node_address(string line, string host, int port, string command)
     {
         var read = PbmCommand.Read(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
@@ -55,7 +55,7 @@ public sealed class PbmCommandTests
     }
 
     [Fact]
-    public async Task Where_no_node_is_there_is_one_line()
+    public async Task An_unreachable_node_gives_a_one_line_error()
     {
         var port = FreePorts.BasePort();
 

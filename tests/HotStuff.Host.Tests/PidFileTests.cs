@@ -59,7 +59,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void Another_process_with_the_same_id_is_not_taken_for_it()
+    public void A_reused_process_id_is_not_mistaken_for_the_replica()
     {
         var earlier = DateTimeOffset.UnixEpoch;
         File.WriteAllText(_directory.File("pid"), string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessId} {earlier:O}\n"));
@@ -103,7 +103,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_something_else_is_a_problem_and_not_ignored()
+    public void A_malformed_pid_file_is_reported()
     {
         File.WriteAllText(_directory.File("pid"), "hello");
 

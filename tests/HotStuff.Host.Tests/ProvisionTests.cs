@@ -126,7 +126,7 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificates_hold_for_their_hosts_and_only_that_of_the_operator_commands_nodes()
+    public async Task Certificates_are_valid_for_their_hosts_and_only_the_operator_certificate_authorizes_commands()
     {
         await ProvisionAsync("--days", "30");
         using var ca = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(Out, "operator", "ca.pem"));
@@ -142,7 +142,7 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_are_there_stay_as_they_are()
+    public async Task Existing_files_are_not_changed()
     {
         await ProvisionAsync();
         var genesis = Path.Combine(Out, "operator", "genesis.json");
@@ -155,7 +155,7 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [SystemdFact]
-    public async Task Systemd_takes_the_services()
+    public async Task Systemd_accepts_the_unit_files()
     {
         await ProvisionAsync("--signers");
         // systemd checks that the executable exists.
@@ -249,7 +249,7 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--hosts has 'b.example'; allowed with --kubernetes", "--hosts", "a,b.example", "--kubernetes")]
     [InlineData("--hosts names 2 hosts; allowed: 4", "--hosts", "a,b", "--protocol", "fast")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]
-    public async Task A_cluster_that_cannot_be_is_refused_and_leaves_nothing_behind(string problem, params string[] arguments)
+    public async Task An_invalid_cluster_is_rejected_and_leaves_no_files(string problem, params string[] arguments)
     {
         var result = await InProcess.RunAsync(["provision", "--out", Out, .. arguments]);
 

@@ -22,7 +22,7 @@ public sealed class ReportTests
     ];
 
     [Fact]
-    public void The_keys_of_a_bench_are_those_that_were_promised()
+    public void A_bench_report_has_the_documented_JSON_keys()
     {
         var json = JsonDocument.Parse(JsonReport.ToText(Bench())).RootElement;
 
@@ -35,7 +35,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void The_keys_of_a_demo_are_those_of_a_bench_and_two_more()
+    public void A_demo_report_has_the_keys_of_a_bench_report_and_two_more()
     {
         var demo = new DemoReport(Bench());
         var json = JsonDocument.Parse(JsonReport.ToText(demo)).RootElement;
@@ -44,7 +44,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Each_check_that_fails_is_named()
+    public void Each_check_that_fails_is_reported()
     {
         Assert.Contains("states differ", (Bench() with { Consistent = false }).Failure(), StringComparison.Ordinal);
         Assert.Contains("2 acknowledged commands are lost", (Bench() with { Lost = 2 }).Failure(), StringComparison.Ordinal);

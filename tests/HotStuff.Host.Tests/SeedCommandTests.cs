@@ -6,7 +6,7 @@ namespace HotStuff.Host.Tests;
 public sealed class SeedCommandTests
 {
     [Fact]
-    public void The_variables_of_Lighthouse_are_understood_and_ours_go_before_them()
+    public void Lighthouse_variables_are_supported_and_HOTSTUFF_variables_override_them()
     {
         var translated = SeedCommand.Translate(new Hashtable
         {

@@ -20,7 +20,7 @@ public sealed class SharedSecretTests : IDisposable
     public void Dispose() => _node.Dispose();
 
     [OtherUserFact]
-    public async Task The_members_of_its_group_read_a_secret_of_root_and_nobody_else_does()
+    public async Task A_secret_owned_by_root_is_readable_only_through_its_group()
     {
         using var directory = new TemporaryDirectory();
         var secret = directory.File("token");

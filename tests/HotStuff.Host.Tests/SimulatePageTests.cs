@@ -50,7 +50,7 @@ public sealed partial class SimulatePageTests
     }
 
     [Fact]
-    public async Task A_scenario_of_twins_shows_both_of_them()
+    public async Task A_Twins_scenario_shows_both_twins()
     {
         using var directory = new TemporaryDirectory();
         var file = directory.File("twins.html");

@@ -19,7 +19,7 @@ public sealed class SimulateTests
     [InlineData("--trace, --mermaid and --page show one run; they need --seed or --scenario", "--trace")]
     [InlineData("--seeds is for many seeds; it cannot be combined with --seed", "--seed", "1", "--seeds", "1..2")]
     [InlineData("--lanes applies only to the protocol alone; it cannot be combined with --nodes", "--nodes", "--lanes")]
-    public async Task Bad_usage_is_one_line_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
+    public async Task Bad_usage_gives_a_one_line_error_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
     {
         var result = await InProcess.RunAsync(["simulate", .. arguments]);
 

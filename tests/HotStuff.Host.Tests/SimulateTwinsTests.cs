@@ -58,7 +58,7 @@ public sealed class SimulateTwinsTests
     [Theory]
     [InlineData("--json")]
     [InlineData("--mermaid")]
-    public async Task A_file_that_cannot_be_written_is_one_line(string option)
+    public async Task A_file_that_cannot_be_written_gives_a_one_line_error(string option)
     {
         using var directory = new TemporaryDirectory();
         var taken = directory.File("taken");

@@ -21,11 +21,11 @@ public sealed class VerifyCommandTests
     ];
 
     [Fact]
-    public void A_typed_request_is_shown_as_what_it_is() =>
+    public void A_typed_request_is_shown_decoded() =>
         Assert.All(TypedRequests, request => Assert.Equal(request.Shown, Shown(request.Command, request.Result)));
 
     [Fact]
-    public void A_long_member_does_not_push_the_others_out_of_sight() => Assert.EndsWith(
+    public void A_long_member_does_not_hide_the_other_members() => Assert.EndsWith(
         "\"cents\":1} -> 1",
         Shown(Command(1, "Pay", $$"""{"note":"{{new string('x', 5000)}}","cents":1}"""), [0, .. "1"u8]),
         StringComparison.Ordinal);
@@ -54,7 +54,7 @@ public sealed class VerifyCommandTests
     }
 
     [Fact]
-    public void A_command_in_the_form_of_one_state_machine_is_not_read_so_if_it_has_the_result_of_the_other()
+    public void A_command_is_not_decoded_for_a_state_machine_that_its_result_does_not_match()
     {
         // A typed service does not understand a put. The store takes a typed query for a delete.
         Assert.Equal(("shown as", "bytes"), ReceiptWords.Of(KeyValueCommand.Put("a"u8, "b"u8), (byte[])[2], null)[0]);

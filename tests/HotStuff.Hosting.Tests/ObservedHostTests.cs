@@ -36,7 +36,7 @@ public sealed class ObservedHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Lines_have_the_class_as_their_category_and_their_values_beside_the_text()
+    public async Task Log_entries_have_a_class_category_and_structured_values()
     {
         using var host = _chain.Host();
         await host.StartAsync();

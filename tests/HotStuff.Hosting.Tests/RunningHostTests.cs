@@ -102,7 +102,7 @@ public sealed class RunningHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_that_is_disposed_without_being_stopped_gives_its_key_back()
+    public async Task Disposing_a_running_host_releases_its_key_lock()
     {
         using (var first = _chain.Host())
             await first.StartAsync();

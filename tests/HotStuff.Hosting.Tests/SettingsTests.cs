@@ -221,7 +221,7 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void The_client_has_settings_as_people_write_them()
+    public void Client_settings_accept_common_spellings()
     {
         using var host = _chain.Host(_chain.Settings().Concat(
         [

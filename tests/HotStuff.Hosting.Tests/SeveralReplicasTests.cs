@@ -12,7 +12,7 @@ public sealed class SeveralReplicasTests : IDisposable
     public void Dispose() => _chain.Dispose();
 
     [Fact]
-    public async Task They_agree_and_each_logs_to_the_loggers_of_its_own_host()
+    public async Task Replicas_in_one_process_agree_and_log_to_their_own_hosts()
     {
         var hosts = Enumerable.Range(0, 4).Select(i => _chain.Host(_chain.Settings(i))).ToList();
         await Task.WhenAll(hosts.Select(host => host.StartAsync()));

@@ -13,5 +13,5 @@ public sealed class ControlTests
 
     [Theory]
     [MemberData(nameof(Hunts))]
-    public void Nothing_is_found_in_the_sources_as_they_are(string hunt) => Assert.Null(AllMutants.RunWithout(hunt));
+    public void Unmutated_sources_violate_no_invariant(string hunt) => Assert.Null(AllMutants.RunWithout(hunt));
 }

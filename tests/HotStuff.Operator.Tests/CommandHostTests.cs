@@ -97,7 +97,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task Lines_that_end_by_themselves_end_the_connection_cleanly()
+    public async Task A_finished_stream_closes_the_connection_cleanly()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -147,7 +147,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task Where_no_node_is_there_is_one_line()
+    public async Task An_unreachable_node_gives_a_one_line_error()
     {
         var host = await TestHost.StartAsync();
         await host.DisposeAsync();
@@ -159,7 +159,7 @@ public sealed class CommandHostTests
     [Theory]
     [InlineData("0.0.0.0")]
     [InlineData("::")]
-    public async Task Beyond_this_machine_it_listens_only_when_callers_must_authenticate(string address)
+    public async Task Listening_beyond_loopback_requires_authentication(string address)
     {
         var problem = await Assert.ThrowsAsync<SettingsException>(() => TestHost.StartAsync(options => options with { Host = address }));
 
@@ -171,7 +171,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task A_port_in_use_is_one_line_that_names_the_key()
+    public async Task A_port_in_use_gives_a_one_line_error_that_names_the_key()
     {
         await using var host = await TestHost.StartAsync();
 
@@ -184,7 +184,7 @@ public sealed class CommandHostTests
     [InlineData(null, "key", null, "hotstuff.commands.certificate-file is empty; allowed: a file, because certificate-file and certificate-key-file must be set together")]
     [InlineData("certificate", null, null, "hotstuff.commands.certificate-key-file is empty; allowed: a file, because certificate-file and certificate-key-file must be set together")]
     [InlineData(null, null, "trusted", "hotstuff.commands.certificate-file is empty; allowed: the node's certificate, because client certificates (trusted-certificates-file) require TLS")]
-    public void Settings_that_do_not_go_together_are_one_line(string? certificate, string? key, string? trusted, string line)
+    public void Settings_that_conflict_give_a_one_line_error(string? certificate, string? key, string? trusted, string line)
     {
         var settings = new CommandSettings(Enabled: true, "127.0.0.1", 0, null, certificate, key, trusted);
 

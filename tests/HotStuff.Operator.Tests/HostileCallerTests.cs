@@ -145,7 +145,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Any_bytes_are_survived()
+    public async Task Arbitrary_bytes_do_not_crash_the_host()
     {
         await Gen.Byte.Array[0, 200].Select(Gen.Bool, Gen.Bool).SampleAsync(
             async (bytes, welcomed, framed) =>

@@ -175,7 +175,7 @@ public sealed class PaletteTests : PaletteTest
     [InlineData("cluster down -a 127.0.0.1:1")]
     [InlineData("cluster down-unreachable")]
     [InlineData("cluster tail")]
-    public async Task Without_a_membership_all_that_can_be_done_is_to_join(string line) =>
+    public async Task A_node_outside_the_management_cluster_can_only_join_it(string line) =>
         Assert.Equal("this node is not in the management cluster; use 'cluster join' to join it", await ProblemAsync(line));
 
     [Fact]

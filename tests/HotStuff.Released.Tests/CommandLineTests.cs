@@ -13,10 +13,10 @@ public sealed class CommandLineTests
     ];
 
     [Fact]
-    public void Every_command_and_option_is_there() => ReleasedList.Holds("options.txt", OptionsOf(Host.Program.CommandLine.Create(), "hotstuff"));
+    public void Every_released_command_and_option_still_exists() => ReleasedList.Holds("options.txt", OptionsOf(Host.Program.CommandLine.Create(), "hotstuff"));
 
     [Fact]
-    public void Every_command_line_can_still_be_typed()
+    public void Every_command_line_still_parses()
     {
         var root = Host.Program.CommandLine.Create();
 
@@ -36,7 +36,7 @@ public sealed class CommandLineTests
 
     [Theory]
     [MemberData(nameof(Experiments))]
-    public void An_experiment_file_is_still_one(string file)
+    public void A_released_experiment_file_is_still_valid(string file)
     {
         var definition = ExperimentFile.Load(Path.Combine(AppContext.BaseDirectory, "Experiments", file));
         var bench = Host.Program.CommandLine.Create();

@@ -25,7 +25,7 @@ public sealed class SettingsTests
     public void Every_released_key_still_exists() => ReleasedList.Holds("settings.txt", NodeConfiguration.Keys);
 
     [Fact]
-    public void Every_value_that_a_key_took_it_still_takes() => Assert.All(ReleasedList.Read("setting-values.txt"), line =>
+    public void Every_released_setting_value_is_still_accepted() => Assert.All(ReleasedList.Read("setting-values.txt"), line =>
     {
         var (key, value) = line.Split(" = ", 2) is [var before, var after] ? (before, after) : throw new FormatException(line);
         var variable = key.Replace("-", "_", StringComparison.Ordinal).Replace(".", "__", StringComparison.Ordinal).ToUpperInvariant();

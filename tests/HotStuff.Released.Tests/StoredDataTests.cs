@@ -31,7 +31,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     [Theory]
     [InlineData("chained-ed25519", 0)]
     [InlineData("hotstuff2-bls", 2)]
-    public async Task A_chain_of_the_release_opens_whole_in_memory_and_on_disk_and_goes_on(string name, int onDisk)
+    public async Task A_released_chain_opens_completely_in_memory_and_on_disk_and_continues(string name, int onDisk)
     {
         _onDisk = onDisk;
         var directory = new ClusterDirectory(_files.Extract(name));

@@ -100,7 +100,7 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void No_value_of_the_protocol_has_a_number_of_128_bits_which_keeps_methods_from_being_compiled_ahead()
+    public void Protocol_types_avoid_128_bit_integers_which_prevent_precompilation()
     {
         const BindingFlags Fields = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
         var wide = typeof(Replica).Assembly.GetTypes().Where(type => type.IsValueType)
@@ -112,7 +112,7 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void The_check_of_used_types_sees_what_it_forbids()
+    public void The_check_for_forbidden_types_detects_them()
     {
         var used = TypesUsedBy(typeof(ArchitectureTests).Assembly.Location).ToList();
 
@@ -126,7 +126,7 @@ public class ArchitectureTests
             References(ProjectFile(project), "ProjectReference").Select(path => Path.GetFileNameWithoutExtension(path)).Except(MayReference[project]));
 
     [Fact]
-    public void Every_project_has_its_place()
+    public void Every_project_belongs_to_a_layer()
     {
         var projects = Directory.GetFiles(Path.Combine(Checkout.Root, "src"), "*.csproj", SearchOption.AllDirectories)
             .Select(path => Path.GetFileNameWithoutExtension(path));

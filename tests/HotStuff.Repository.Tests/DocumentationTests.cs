@@ -12,7 +12,7 @@ namespace HotStuff.Repository.Tests;
 public sealed partial class DocumentationTests
 {
     [Fact]
-    public void Every_command_line_can_be_typed()
+    public void Every_command_line_parses()
     {
         var lines = CommandLines.InDocumentation().ToArray();
 
@@ -52,7 +52,7 @@ public sealed partial class DocumentationTests
     }
 
     [Fact]
-    public void Every_option_is_one_of_a_command()
+    public void Every_documented_option_exists()
     {
         var root = Program.CommandLine.Create();
         var options = root.Subcommands

@@ -72,7 +72,7 @@ public sealed class LedgerTests
     [InlineData("""{"$type":"open","Account":null,"Deposit":1}""")]
     [InlineData("""{"$type":"open","Account":"alice"}""")]
     [InlineData("""{"$type":"open","Account":"alice","Deposit":1,"Interest":1}""")]
-    public async Task Anything_else_than_a_command_is_answered_and_changes_nothing(string command)
+    public async Task Invalid_input_gets_a_response_and_changes_nothing(string command)
     {
         var before = StateOf(_ledger);
 

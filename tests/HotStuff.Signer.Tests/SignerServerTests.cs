@@ -90,7 +90,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task While_it_is_away_the_node_waits_and_gets_its_signature_when_it_is_back()
+    public async Task A_node_waits_for_an_absent_signer_and_gets_its_signature_when_it_returns()
     {
         await ConnectAsync();
         var away = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -108,7 +108,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_ends_does_not_wait_for_it()
+    public async Task A_stopping_node_does_not_wait_for_its_signer()
     {
         await ConnectAsync();
         _server!.Dispose();

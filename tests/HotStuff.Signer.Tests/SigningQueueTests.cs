@@ -66,7 +66,7 @@ public sealed class SigningQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_asks_without_end_waits_for_the_disk()
+    public async Task A_flood_of_signing_requests_gets_backpressure_from_the_disk()
     {
         using var isAnswering = new ManualResetEventSlim();
         using var mayGoOn = new ManualResetEventSlim();

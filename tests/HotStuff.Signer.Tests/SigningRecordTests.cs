@@ -8,7 +8,7 @@ public sealed class SigningRecordTests
     private SigningRecord _record = SigningRecord.Empty;
 
     [Fact]
-    public void One_block_is_voted_for_in_each_phase_of_a_view_and_the_same_vote_again_says_nothing_new()
+    public void Each_phase_of_a_view_gets_one_vote_and_repeating_it_changes_nothing()
     {
         Signed(Vote(view: 5));
         var before = _record;
@@ -51,7 +51,7 @@ public sealed class SigningRecordTests
     }
 
     [Fact]
-    public void A_complaint_is_always_signed_and_a_lower_one_takes_nothing_back()
+    public void A_complaint_is_always_signed_and_never_lowers_the_record()
     {
         Signed(Vote(view: 9));
         Signed(Complaint(view: 9));

@@ -67,7 +67,7 @@ public sealed class BackdatingTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void In_typed_format_2_a_cluster_is_safe_and_live_whatever_goes_wrong(string protocol) =>
+    public void In_typed_format_2_a_cluster_is_safe_and_live_under_any_faults(string protocol) =>
         Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, TypedFormat = 2 }, 1, 100).Run().Violations);
 
     /// <summary>How far the time of a command's block is behind the time at which the command was submitted.</summary>

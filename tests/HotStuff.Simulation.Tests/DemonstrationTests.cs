@@ -10,7 +10,7 @@ public class DemonstrationTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void Commands_without_trouble_are_executed_by_all_and_nobody_complains(string protocol)
+    public void Without_faults_all_replicas_execute_the_commands_and_none_complains(string protocol)
     {
         var (cluster, events, _) = Run("normal", protocol);
 
@@ -20,7 +20,7 @@ public class DemonstrationTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_dead_leaders_view_is_given_up_and_when_it_is_back_it_has_executed_what_all_have(string protocol)
+    public void A_dead_leader_is_replaced_and_catches_up_when_it_returns(string protocol)
     {
         var (cluster, events, effects) = Run("view-change", protocol);
 

@@ -68,7 +68,7 @@ public sealed class EpochTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_replica_that_was_down_while_all_others_changed_the_epoch_twice_comes_to_them(string protocol)
+    public void A_replica_that_missed_two_epoch_changes_catches_up(string protocol)
     {
         var cluster = Start(protocol);
         Order(cluster, 5);
@@ -88,7 +88,7 @@ public sealed class EpochTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void All_replicas_lose_their_power_between_the_closing_block_and_the_next_epoch_which_begins_all_the_same(string protocol)
+    public void All_replicas_lose_their_power_between_the_closing_block_and_the_next_epoch_which_begins_anyway(string protocol)
     {
         var cluster = Start(protocol);
         Order(cluster, 5);
@@ -126,7 +126,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void Of_two_changes_at_once_one_is_made()
+    public void Only_one_of_two_concurrent_changes_is_applied()
     {
         var cluster = Start("chained", joining: 2);
         var committee = cluster.Latest.Committee;

@@ -45,7 +45,7 @@ public class ForgeryTests
     }
 
     [Fact]
-    public void A_certificate_says_nothing_about_another_view_block_kind_or_chain()
+    public void A_certificate_is_invalid_for_another_view_block_kind_or_chain()
     {
         var vote = new VoteStatement(Epoch.Genesis, new View(8), _genesis.Id, Phase.Generic);
         var complaint = new ComplaintStatement(Epoch.Genesis, new View(8));

@@ -11,7 +11,7 @@ public class ReputationInTroubleTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_silent_leader_and_a_dead_one_are_passed_over_and_nobody_else_for_long(string protocol)
+    public void Silent_and_dead_leaders_are_skipped_and_healthy_ones_only_briefly(string protocol)
     {
         var cluster = new SimulatedCluster(7, protocol: protocol, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);

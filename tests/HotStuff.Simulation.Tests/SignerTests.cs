@@ -21,7 +21,7 @@ public class SignerTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void With_signers_a_cluster_is_safe_and_live_whatever_goes_wrong(string protocol) => AssertHolds(protocol, 1, 5);
+    public void With_signers_a_cluster_is_safe_and_live_under_any_faults(string protocol) => AssertHolds(protocol, 1, 5);
 
     [Theory]
     [Trait("Run", "long")]

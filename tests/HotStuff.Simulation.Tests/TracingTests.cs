@@ -8,7 +8,7 @@ public class TracingTests
     [InlineData("chained", "GENERIC v1", "VOTE v1")]
     [InlineData("hotstuff2", "PROPOSAL v1", "VOTE v1")]
     [InlineData("basic", "PREPARE v1", "PREPARE vote v1", "PRE-COMMIT QC v1 Prepare", "PRE-COMMIT vote v1", "COMMIT QC v1 PreCommit", "COMMIT vote v1", "DECIDE")]
-    public void A_view_without_trouble_shows_its_messages_by_the_papers_names_in_their_order(string protocol, params string[] labels)
+    public void A_normal_view_shows_its_messages_in_order_with_the_names_from_the_paper(string protocol, params string[] labels)
     {
         var lines = SequenceText.Lines(Scenarios.Run("normal", protocol), Scenarios.Replicas).ToList();
 

@@ -14,7 +14,7 @@ public class ViewLengthsTests
     [InlineData(4, 400, 1_600)]
     [InlineData(4, 5_000, 10_000)]
     [InlineData(0, 400, 500)]
-    public void The_timeout_covers_some_usual_views_between_its_base_and_its_limit(int views, int length, int expected)
+    public void The_timeout_spans_several_typical_views_within_its_base_and_cap(int views, int length, int expected)
     {
         var lengths = new ViewLengths(Settings, views);
         Pass(lengths, 10, _ => length);
@@ -36,7 +36,7 @@ public class ViewLengthsTests
     }
 
     [Fact]
-    public void Slow_leaders_of_a_third_of_the_views_stretch_nothing()
+    public void Slow_leaders_in_a_third_of_the_views_do_not_lengthen_the_timeout()
     {
         var lengths = new ViewLengths(Settings, 4);
         Pass(lengths, 100, view => view % 3 == 0 ? 490 : 2);

@@ -68,7 +68,7 @@ public sealed class ChangedLimitsTests
             iter: 2_000);
 
     [Fact]
-    public void The_clients_that_were_silent_the_longest_are_forgotten_with_the_first_block_of_the_epoch()
+    public void The_longest_idle_sessions_are_evicted_at_the_first_block_of_the_epoch()
     {
         var state = StateWith(First with { MaxSessions = 2 });
         state.Execute(Make.Segment(1, 1, 1), Make.Segment(2, 1, 1), Make.Segment(3, 1, 1));

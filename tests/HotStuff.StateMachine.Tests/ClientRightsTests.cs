@@ -55,7 +55,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_scope_is_the_beginning_of_the_keys_for_every_operation()
+    public void A_scope_restricts_every_operation_to_a_key_prefix()
     {
         Assert.Null(Denial(Use(Grant(ClientRights.Read | ClientRights.Write, scope: "orders/"))));
         byte[][] within =
@@ -80,7 +80,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_grant_ends_by_the_time_of_blocks()
+    public void A_grant_expires_by_block_time()
     {
         Assert.Null(Denial(Use(Grant(ClientRights.Write, expiry: Now.AddHours(1)))));
         Assert.Null(Denial(Put("a"), Now.AddHours(1)));
@@ -88,7 +88,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_grant_ends_for_queries_by_the_clock_of_the_replica_too()
+    public void For_queries_a_grant_also_expires_by_the_clock_of_the_replica()
     {
         const string Ended = "the rights of alice ended on 2026-06-01 13:00 UTC";
         var clock = new ManualTime(Now);
@@ -234,7 +234,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_presentation_admits_only_what_its_grant_allows_and_the_check_stores_nothing()
+    public void Presenting_a_grant_admits_only_its_rights_and_the_check_stores_nothing()
     {
         var reader = Use(Grant(ClientRights.Read));
 

@@ -34,7 +34,7 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void The_window_ends_its_width_above_the_lowest_gap()
+    public void The_window_starts_at_the_lowest_unexecuted_sequence_number()
     {
         Assert.Equal([Executed, OutsideWindow], Run(1, 4, 2));
         Assert.Equal([Executed], Run(1, 1, 1));
@@ -50,7 +50,7 @@ public sealed class ClientTableTests
     public void The_window_moves_on_while_a_long_segment_runs() => Assert.All(Run(1, 1, 20), status => Assert.Equal(Executed, status));
 
     [Fact]
-    public void A_result_is_forgotten_a_window_behind_the_highest_executed()
+    public void A_result_is_evicted_once_it_is_a_window_behind_the_highest_executed_command()
     {
         Run(1, 1, 5);
         Assert.Equal([ResultForgotten, Executed, Executed, Executed, Executed], Run(1, 1, 5));
@@ -68,7 +68,7 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void The_least_recently_active_session_makes_room()
+    public void The_least_recently_active_session_is_evicted()
     {
         Run(1, 1, 1);
         Run(2, 1, 1);
@@ -145,7 +145,7 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void Results_of_every_length_come_back_as_they_were_written()
+    public void Results_of_every_length_round_trip()
     {
         var table = new ClientTable(new ProtocolLimits());
         byte[][] commands = [.. Enumerable.Range(0, 256).Select(i => new[] { (byte)i })];
@@ -158,7 +158,7 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void A_client_that_sends_backwards_loses_nothing()
+    public void Commands_sent_in_reverse_order_all_run()
     {
         var table = new ClientTable(new ProtocolLimits { ClientWindow = 1000 });
         for (var sequence = 1000; sequence >= 1; sequence--)

@@ -6,7 +6,7 @@ namespace HotStuff.StateMachine.Tests;
 public sealed class CommandContextTests
 {
     [Fact]
-    public void Each_command_is_told_its_place_its_client_and_the_time_of_its_block()
+    public void Each_command_gets_its_position_its_client_and_its_block_time()
     {
         var machine = new Listener();
         var state = new ReplicatedState(machine, new());

@@ -60,7 +60,7 @@ public sealed class EntryTableTests
     }
 
     [Fact]
-    public void An_entry_is_no_object_and_takes_few_bytes_beside_its_own()
+    public void An_entry_needs_no_heap_object_and_has_little_overhead()
     {
         const int Entries = 200_000;
         var (table, key, value) = (new EntryTable(), new byte[16], new byte[100]);

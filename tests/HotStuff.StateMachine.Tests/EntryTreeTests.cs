@@ -15,7 +15,7 @@ public sealed class EntryTreeTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
-    public void Every_key_is_proven_and_every_other_one_is_proven_to_have_no_value(int count)
+    public void Present_keys_have_inclusion_proofs_and_absent_keys_have_absence_proofs(int count)
     {
         var store = Store(count);
         var (tree, open) = Build(store);

@@ -13,7 +13,7 @@ public sealed class ExactlyOnceTests
         Gen.Select(Gen.Int[1, 3], Gen.Int[-4, 16], Gen.Int[1, 8], Gen.Byte).Array[1, 60];
 
     [Fact]
-    public void The_table_does_what_the_rule_says_under_duplicates_reordering_and_overlap() =>
+    public void The_table_matches_its_model_under_duplicates_reordering_and_overlap() =>
         Segments.Sample(
             drawn =>
             {

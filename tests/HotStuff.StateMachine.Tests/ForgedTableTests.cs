@@ -56,7 +56,7 @@ public sealed class ForgedTableTests
     }
 
     [Fact]
-    public void A_window_in_another_encoding_than_its_own_is_refused()
+    public void A_non_canonical_window_is_rejected()
     {
         Refused(Snapshot([Session(1, low: 3, highest: 5, 0b11)])); // 4 has run: low is 5
         Refused(Snapshot([Session(1, low: 3, highest: 5, 0b01)])); // 5 has not run: highest is lower
@@ -70,7 +70,7 @@ public sealed class ForgedTableTests
     }
 
     [Fact]
-    public void A_client_cannot_be_there_twice() => Refused(Snapshot([Client, Client]));
+    public void A_duplicate_client_is_rejected() => Refused(Snapshot([Client, Client]));
 
     [Fact]
     public void Results_that_cannot_be_kept_are_refused()

@@ -9,7 +9,7 @@ public sealed class KeyValueChangesTests
     private readonly KeyValueStore _store = new();
 
     [Fact]
-    public void A_page_has_the_changes_of_a_prefix_between_two_places()
+    public void A_page_has_the_changes_of_a_prefix_between_two_positions()
     {
         Apply(1, KeyValueCommand.Put("a1"u8, "old"u8));
         Apply(2, KeyValueCommand.Increment("a2"u8, 5), KeyValueCommand.Put("b"u8, "other"u8), KeyValueCommand.Delete("a3"u8));
@@ -25,7 +25,7 @@ public sealed class KeyValueChangesTests
     }
 
     [Fact]
-    public void The_oldest_changes_go_beyond_64_MiB_and_pages_end_early()
+    public void Changes_beyond_64_MiB_are_evicted_oldest_first_and_pages_end_early()
     {
         for (var height = 1; height <= 1200; height++)
             Apply(height, KeyValueCommand.Put("a"u8, new byte[60_000]));

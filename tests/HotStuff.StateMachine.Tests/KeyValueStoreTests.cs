@@ -251,7 +251,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void Keys_of_impossible_length_are_refused_where_they_are_made()
+    public void Building_a_command_rejects_an_invalid_key_length()
     {
         var longKey = new byte[KeyValueCommand.MaxKeyBytes + 1];
         Assert.Throws<ArgumentException>(() => KeyValueCommand.Get([]));

@@ -86,7 +86,7 @@ public sealed class StateSnapshotTests
     }
 
     [Fact]
-    public void A_state_is_restored_from_a_stream_that_gives_little_at_a_time()
+    public void A_state_is_restored_from_a_stream_with_short_reads()
     {
         var state = new ReplicatedState(new KeyValueStore(), new());
         state.Execute(Make.Segment(1, 1, KeyValueCommand.Put([1], new byte[60_000]), KeyValueCommand.Put([2], [])));

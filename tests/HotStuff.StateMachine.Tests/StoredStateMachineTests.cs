@@ -93,7 +93,7 @@ public sealed class StoredStateMachineTests
     });
 
     [Fact]
-    public void Only_commands_change_the_state_and_only_they_and_queries_read_it()
+    public void Only_commands_write_the_state_and_only_commands_and_queries_read_it()
     {
         IStateStore kept = null!;
         Assert.Throws<InvalidOperationException>(() => _machine.Ask(state => (kept = state).Put("a"u8, [])));

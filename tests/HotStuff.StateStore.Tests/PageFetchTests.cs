@@ -138,7 +138,7 @@ public sealed class PageFetchTests : IDisposable
     }
 
     [Fact]
-    public void No_request_makes_a_server_throw_answer_more_than_a_chunk_or_read_much_more()
+    public void No_request_makes_a_server_throw_or_exceed_its_response_and_read_limits()
     {
         var (random, reads) = (new Random(1), 0);
         _peer.Disk.Reads = _ => reads++;

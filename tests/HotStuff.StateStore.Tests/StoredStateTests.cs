@@ -64,7 +64,7 @@ public sealed class StoredStateTests : IDisposable
     }
 
     [Fact]
-    public void A_state_in_memory_with_whole_snapshots_writes_no_database()
+    public void A_state_in_memory_with_full_snapshots_writes_no_database()
     {
         using var replica = new StateReplica(Rocks(), new ProtocolLimits { SnapshotBlocks = 16 });
         replica.Start(isOnDisk: false);
@@ -251,7 +251,7 @@ public sealed class StoredStateTests : IDisposable
     }
 
     [Fact]
-    public void An_executor_that_is_behind_finds_the_keys_of_later_blocks_read()
+    public void A_lagging_executor_finds_the_keys_of_later_blocks_prefetched()
     {
         var (disk, reads) = (new WatchedDisk(new MemoryDisk()), 0);
         disk.Reads = _ => Interlocked.Increment(ref reads);

@@ -16,7 +16,7 @@ public sealed class BlockFilesTests : IDisposable
     [Theory]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
-    public void Large_blocks_are_not_in_the_log_and_are_there_after_a_restart_with_any_durability(Durability later)
+    public void Large_blocks_are_not_in_the_log_and_survive_a_restart_with_any_durability(Durability later)
     {
         var blocks = After(Genesis, 6, Large);
         using (var store = Open())
@@ -32,7 +32,7 @@ public sealed class BlockFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_block_of_more_batches_than_one_system_call_takes_is_there_after_a_restart()
+    public void A_block_of_more_batches_than_one_system_call_takes_survives_a_restart()
     {
         CommandSegment[] batches = [.. Enumerable.Range(1, 3_000).Select(i => CommandSegment.Create(new ClientId(7), i, [new byte[9]]))];
         var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), batches);

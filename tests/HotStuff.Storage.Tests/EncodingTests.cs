@@ -20,7 +20,7 @@ public sealed class EncodingTests
         Gen.Select(Gen.Int[0, 30], Gen.ULong, Gen.ULong).Select((culprit, one, two) => (Evidence)new DoubleProcess(new ReplicaId(culprit), one, two)));
 
     [Fact]
-    public void Evidence_comes_back_as_written() => EvidenceGen.Sample(
+    public void Evidence_round_trips() => EvidenceGen.Sample(
         evidence => evidence.Equals(EvidenceCodec.TryDecode(Chain, EvidenceCodec.Encode(Chain, evidence))));
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class EncodingTests
     });
 
     [Fact]
-    public void A_manifest_comes_back_as_written()
+    public void A_manifest_round_trips()
     {
         var read = SnapshotManifest.TryDecode(Manifest.Encode(), Small)!;
         Assert.Equal((Manifest.Digest, Manifest.Length, 3), (read.Digest, read.Length, read.Chunks.Length));
@@ -52,7 +52,7 @@ public sealed class EncodingTests
     });
 
     [Fact]
-    public void A_manifest_that_claims_more_than_it_shows_costs_nothing()
+    public void A_manifest_with_a_false_length_causes_no_large_allocation()
     {
         var encoded = Manifest.Encode();
         encoded.AsSpan(1 + 19 + 8 + 32, 8).Fill(0x3f);

@@ -8,7 +8,7 @@ public sealed class FailedFsyncTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [FailingFsyncFact]
-    public void A_new_file_does_not_appear()
+    public void A_new_file_whose_fsync_failed_does_not_appear()
     {
         var path = Path.Combine(_directory, "votes");
 

@@ -13,7 +13,7 @@ public sealed class FullDiskTests : IDisposable
     [PlatformTheory(Needs.Mount)]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
-    public void A_full_disk_is_one_clear_line_and_when_there_is_room_again_everything_written_before_is_there(Durability durability)
+    public void A_full_disk_gives_a_one_line_error_and_loses_no_earlier_write(Durability durability)
     {
         using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "24m");
         var data = Path.Combine(disk.Path, "data");

@@ -22,7 +22,7 @@ public sealed class KilledProcessTests : IDisposable
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(10)]
-    public async Task A_process_that_is_killed_while_it_forgets_leaves_a_chain_without_holes(int lines)
+    public async Task A_kill_during_pruning_leaves_a_chain_without_gaps(int lines)
     {
         var said = await RunAndKillAsync("forget", lines);
 
@@ -52,7 +52,7 @@ public sealed class KilledProcessTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task A_process_that_is_killed_while_it_takes_snapshots_leaves_those_that_it_said_it_wrote(int lines)
+    public async Task A_kill_during_snapshots_keeps_the_acknowledged_snapshots(int lines)
     {
         var said = await RunAndKillAsync("snapshots", lines);
 
@@ -69,7 +69,7 @@ public sealed class KilledProcessTests : IDisposable
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(11)]
-    public async Task A_process_that_is_killed_while_it_fetches_snapshots_leaves_the_pieces_that_it_said_had_come(int lines)
+    public async Task A_kill_during_a_download_keeps_the_acknowledged_chunks(int lines)
     {
         var said = await RunAndKillAsync("fetch", lines);
 

@@ -21,12 +21,12 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
 
     [StraceFact]
     [Trait("Run", "long")]
-    public void A_store_opens_with_the_last_synced_vote_whatever_a_loss_of_power_leaves() =>
+    public void A_store_opens_with_the_last_synced_vote_whatever_a_power_loss_leaves() =>
         LoseAgainAndAgain("vote", seed: 2, starts: 9, losses: 15);
 
     [StraceFact]
     [Trait("Run", "long")]
-    public void Large_blocks_are_in_their_files_whatever_a_loss_of_power_leaves_also_when_files_are_used_again() =>
+    public void Large_blocks_are_in_their_files_whatever_a_power_loss_leaves_also_when_files_are_used_again() =>
         LoseAgainAndAgain("vote with files", seed: 3, starts: 6, losses: 30);
 
     private void LoseAgainAndAgain(string work, int seed, int starts, int losses)

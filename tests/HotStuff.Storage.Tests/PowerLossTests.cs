@@ -16,7 +16,7 @@ public sealed class PowerLossTests : IDisposable
     }
 
     [PlatformFact(Needs.DiskImage)]
-    public Task Votes_that_were_persisted_are_there_with_their_blocks() => VoteAsync(200);
+    public Task Persisted_votes_and_their_blocks_survive_a_power_loss() => VoteAsync(200);
 
     [PlatformTheory(Needs.DiskImage)]
     [Trait("Run", "long")]
@@ -42,7 +42,7 @@ public sealed class PowerLossTests : IDisposable
     [Trait("Run", "long")]
     [InlineData(3)]
     [InlineData(8)]
-    public async Task Snapshots_that_were_written_are_there_with_their_certificates(int lines)
+    public async Task Written_snapshots_and_their_certificates_survive_a_power_loss(int lines)
     {
         await RunAndLosePowerAsync("snapshots", lines);
         using var store = RocksDbStore.Open(Path.Combine(_left!.Path, "data"), Chain, Limits, Durability.Fsync);

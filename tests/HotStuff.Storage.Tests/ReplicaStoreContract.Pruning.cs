@@ -38,7 +38,7 @@ public abstract partial class ReplicaStoreContract
     }
 
     [Fact]
-    public void A_restart_from_a_block_that_was_here_uncommitted_commits_it()
+    public void A_restart_from_a_stored_uncommitted_block_commits_it()
     {
         var blocks = After(Genesis, 3);
         Store.Put(blocks);

@@ -44,7 +44,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     }
 
     [Fact]
-    public void A_record_comes_back_as_written() => Records.Sample(
+    public void A_record_round_trips() => Records.Sample(
         record =>
         {
             Store.Persist(record);
@@ -66,7 +66,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     }
 
     [Fact]
-    public void The_same_block_may_come_again_and_again()
+    public void Storing_a_block_is_idempotent()
     {
         var block = Child(Genesis, 1);
         Store.Put([block, block]);
@@ -146,7 +146,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     }
 
     [Fact]
-    public void Blocks_that_lost_against_committed_ones_are_dropped()
+    public void Blocks_that_conflict_with_committed_ones_are_dropped()
     {
         var blocks = After(Genesis, 3);
         var loser = Child(Genesis, 7);
@@ -165,7 +165,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     }
 
     [Fact]
-    public void Blocks_that_come_after_they_lost_are_not_kept()
+    public void Conflicting_blocks_that_arrive_after_the_commit_are_not_stored()
     {
         var late = Child(Genesis, 7);
         Store.Commit(After(Genesis, 2));

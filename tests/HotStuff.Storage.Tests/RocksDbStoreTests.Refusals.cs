@@ -91,7 +91,7 @@ public abstract partial class RocksDbStoreTests
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_damaged_record_is_never_taken_for_none()
+    public void A_damaged_record_is_never_treated_as_missing()
     {
         Store.Persist(RecordOf(Genesis));
         ChangeRaw(raw =>
@@ -106,7 +106,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void A_store_that_is_put_back_from_a_copy_is_refused_until_the_operator_says_that_it_is_known()
+    public void A_restored_copy_is_rejected_until_the_operator_acknowledges_it()
     {
         Store.Persist(RecordOf(Genesis));
         Close();
@@ -122,7 +122,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void A_generation_file_that_is_damaged_missing_or_older_refuses_nothing()
+    public void A_damaged_missing_or_older_generation_file_does_not_prevent_opening()
     {
         for (var i = 0; i < 3; i++)
             Store.Persist(RecordOf(Genesis));
@@ -160,7 +160,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void A_damaged_block_is_named()
+    public void A_damaged_block_is_reported()
     {
         var blocks = After(Genesis, 2);
         Store.Commit(blocks);
@@ -176,7 +176,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void Another_block_in_the_place_of_one_is_noticed()
+    public void A_substituted_block_is_detected()
     {
         var blocks = After(Genesis, 2);
         Store.Commit(blocks);

@@ -145,7 +145,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
-    public void Everything_is_there_after_closing_and_opening_again()
+    public void All_data_survives_reopening()
     {
         var blocks = After(Genesis, 6);
         var loser = Child(Genesis, 9);
@@ -197,11 +197,11 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
-    public void A_crash_that_takes_the_end_of_the_log_leaves_the_store_of_an_earlier_moment() => LoseEndsOfLog(crashes: 4);
+    public void A_crash_that_truncates_the_log_leaves_an_earlier_consistent_state() => LoseEndsOfLog(crashes: 4);
 
     [Fact]
     [Trait("Run", "long")]
-    public void Many_crashes_that_take_the_end_of_the_log_leave_the_store_of_an_earlier_moment() => LoseEndsOfLog(crashes: 20);
+    public void Many_crashes_that_truncate_the_log_leave_an_earlier_consistent_state() => LoseEndsOfLog(crashes: 20);
 
     private void LoseEndsOfLog(int crashes)
     {
@@ -272,7 +272,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
-    public void A_closed_store_refuses_and_may_be_closed_again()
+    public void A_closed_store_rejects_calls_and_may_be_closed_again()
     {
         var store = Open();
         store.Dispose();

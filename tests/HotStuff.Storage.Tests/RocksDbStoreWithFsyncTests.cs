@@ -119,7 +119,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [InlineData(0.3, false)]
     [InlineData(0.3, true)]
     [InlineData(0.99, false)]
-    public void A_large_block_that_was_being_written_leaves_the_record_before(double written, bool nextStartWasInterrupted)
+    public void A_torn_write_of_a_large_block_keeps_the_previous_record(double written, bool nextStartWasInterrupted)
     {
         var blocks = After(Genesis, 6, size: 300_000);
         foreach (var block in blocks[..^1])
@@ -160,7 +160,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
 
     [Fact]
     [Trait("Run", "long")]
-    public void Alternating_small_and_large_blocks_are_all_there_after_a_loss_of_power()
+    public void Alternating_small_and_large_blocks_are_all_there_after_a_power_loss()
     {
         var parent = Genesis;
         var blocks = new List<Block>();
@@ -192,7 +192,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void An_entry_whose_writing_a_crash_ended_leaves_the_record_before()
+    public void A_torn_vote_log_entry_keeps_the_previous_record()
     {
         var beginning = LengthWhenOpened();
         Store.Persist(RecordOf(Child(Genesis, 1)));

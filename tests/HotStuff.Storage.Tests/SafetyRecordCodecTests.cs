@@ -33,7 +33,7 @@ public sealed class SafetyRecordCodecTests
     });
 
     [Fact]
-    public void Bytes_under_a_right_checksum_are_a_record_in_its_one_encoding_or_are_refused() =>
+    public void Bytes_with_a_valid_checksum_are_a_canonical_record_or_are_rejected() =>
         Gen.Select(Records, Gen.Int[0, int.MaxValue], Gen.Byte[1, 255]).Sample((record, at, change) =>
         {
             var encoded = SafetyRecordCodec.Encode(Chain, record);

@@ -49,7 +49,7 @@ public abstract class SnapshotContract
     }
 
     [Fact]
-    public void A_snapshot_that_is_given_up_leaves_the_one_before()
+    public void An_abandoned_snapshot_keeps_the_previous_one()
     {
         var stored = Write(Blocks[4], Contents(1, 100));
         using (var first = Store.Begin(Blocks[4], 1024))
@@ -99,7 +99,7 @@ public abstract class SnapshotContract
     }
 
     [Fact]
-    public void A_snapshot_is_put_together_from_pieces_in_any_order_and_from_no_wrong_one()
+    public void A_snapshot_is_assembled_from_chunks_in_any_order_and_rejects_wrong_ones()
     {
         var contents = Contents(3, 5000);
         var manifest = SnapshotManifest.Of(Blocks[7], new ReadOnlySequence<byte>(contents), 1024);

@@ -18,7 +18,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Snapshots_and_certificates_are_there_after_a_restart_and_nothing_else_is()
+    public void Snapshots_and_certificates_survive_a_restart_and_nothing_else_is()
     {
         var first = Write(Blocks[2], Contents(1, 3000));
         var second = Write(Blocks[5], Contents(2, 10));
@@ -48,7 +48,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     }
 
     [Fact]
-    public void A_damaged_piece_ends_the_reading_and_the_snapshot()
+    public void A_damaged_chunk_fails_the_read_and_discards_the_snapshot()
     {
         var stored = Write(Blocks[4], Contents(1, 3000));
         var file = Directory.GetFiles(_directory, "*.data").Single();
@@ -134,7 +134,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     }
 
     [Fact]
-    public void Files_that_were_not_whole_yet_and_heads_that_are_too_long_are_removed()
+    public void Incomplete_files_and_oversized_headers_are_removed()
     {
         var stored = Write(Blocks[4], Contents(1, 3000));
         var head = Directory.GetFiles(_directory, "*.head").Single();
@@ -148,7 +148,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     }
 
     [Fact]
-    public void Whatever_happens_to_the_files_a_snapshot_is_right_or_not_there() =>
+    public void After_any_file_damage_a_snapshot_is_correct_or_absent() =>
         Gen.Select(Gen.Int[0, 3], Gen.Int[0, 4], Gen.Int[0, 100_000], Gen.Byte[1, 255], Gen.Bool).Sample(
             (file, _, position, flip, cuts) =>
             {
@@ -286,7 +286,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     }
 
     [PlatformFact(Needs.Mount)]
-    public void A_full_disk_is_one_clear_line_and_takes_nothing_that_was_there()
+    public void A_full_disk_gives_a_one_line_error_and_keeps_existing_snapshots()
     {
         using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "256k");
         var store = Open(disk.Path);

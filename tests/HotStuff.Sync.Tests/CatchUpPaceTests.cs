@@ -75,7 +75,7 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
-    public void A_higher_checkpoint_that_only_a_slow_peer_has_is_left_for_the_one_that_the_others_have()
+    public void A_higher_checkpoint_of_one_slow_peer_is_abandoned_for_the_common_one()
     {
         var run = AllWith(Old);
         run.Peers[1].Snapshots = [Newest];
@@ -102,7 +102,7 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
-    public void A_peer_that_serves_pruned_blocks_slowly_is_left_for_the_snapshot_of_the_others()
+    public void A_peer_that_serves_pruned_blocks_slowly_is_abandoned_for_a_snapshot()
     {
         var run = AllWith(SnapshotAt(350, chunks: 1));
         run.Peers[1].Snapshots = [];

@@ -20,7 +20,7 @@ public sealed class CertificateFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_certificates_that_lead_to_a_trusted_one_are_sent_too()
+    public void Intermediate_certificates_are_sent_too()
     {
         using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var root = Issue("CN=an authority", rootKey);

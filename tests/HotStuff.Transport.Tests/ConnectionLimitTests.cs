@@ -20,7 +20,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public void Busy_connections_leave_no_room()
+    public void Busy_connections_are_not_evicted()
     {
         Assert.False(Full("busy").TryMakeRoom());
         Assert.Empty(_evicted);

@@ -11,7 +11,7 @@ public sealed class FrameReaderTests
     private const int MaxFrame = 3 * FrameReader.Ahead;
 
     [Fact]
-    public void Frames_of_all_sizes_come_out_as_they_went_in_however_they_are_cut()
+    public void Frames_of_all_sizes_round_trip_however_they_are_split()
     {
         // Around the sizes of the buffers, too.
         var size = Gen.OneOf(Gen.Int[1, 300], Gen.Int[8_180, 8_200], Gen.Int[16_370, 16_400], Gen.Int[262_130, 262_160], Gen.Const(MaxFrame));

@@ -83,7 +83,7 @@ public sealed class ReplicaTlsTests
     }
 
     [Fact]
-    public async Task No_address_that_a_certificate_names_for_its_issuer_is_asked()
+    public async Task Issuer_URLs_in_a_certificate_are_never_fetched()
     {
         using var address = new IssuerAddress();
         using var certificate = address.CreateCertificate();

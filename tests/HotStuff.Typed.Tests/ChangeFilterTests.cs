@@ -36,7 +36,7 @@ public sealed class ChangeFilterTests
     }
 
     [Fact]
-    public void A_position_is_valid_under_every_filter_and_tells_another_history()
+    public void A_position_is_valid_under_every_filter_and_detects_another_history()
     {
         var accounts = AfterPayment();
         var restored = AfterPayment(time: Start + 1);

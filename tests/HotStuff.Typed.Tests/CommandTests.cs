@@ -71,7 +71,7 @@ public sealed class CommandTests
     [InlineData("Stock", "null")]
     [InlineData("Look", """{"item":"tea"}""")]
     [InlineData("Steal", "{}")]
-    public void Anything_but_exactly_a_command_is_not_understood(string name, string json) =>
+    public void A_malformed_command_is_not_understood(string name, string json) =>
         Assert.Equal([(byte)AnswerKind.NotUnderstood], new Old.Shop().Run(Command(1, name, json)));
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class CommandTests
         Assert.Equal(RefusalKind.NotUnderstood, await _shop.SendAsync(new Old.Stock(null!, 1)).RefusalAsync());
 
     [Fact]
-    public async Task A_request_of_the_caller_gets_its_first_answer_for_a_day()
+    public async Task A_repeated_request_id_gets_its_first_response_for_a_day()
     {
         var first = await _shop.SendAsync(new Old.Stock("tea", 1), "one");
         _clock.Advance(TimeSpan.FromHours(24));
@@ -103,7 +103,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Old_answers_leave_the_state()
+    public void Expired_responses_are_removed_from_the_state()
     {
         var (shop, quiet) = (new Old.Shop(), new Old.Shop());
         for (var request = 0; request < 40; request++)

@@ -32,7 +32,7 @@ public sealed class DeclarationTests
     [InlineData(typeof(WithArray), "Counts can change")]
     [InlineData(typeof(With<double, int>), "Double cannot be a table's key")]
     [InlineData(typeof(With<int?[], int>), "cannot be a table's key")]
-    public void A_mistake_fails_the_constructor_and_is_named(Type machine, string problem) =>
+    public void A_mistake_fails_the_constructor_and_is_reported(Type machine, string problem) =>
         Assert.Contains(problem, Record.Exception(() => Activator.CreateInstance(machine)).GetBaseException().Message, StringComparison.Ordinal);
 
     [Fact]

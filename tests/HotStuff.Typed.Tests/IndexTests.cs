@@ -112,7 +112,7 @@ public sealed class IndexTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task An_index_key_that_is_too_long_is_a_mistake_of_the_caller(int format)
+    public async Task An_index_key_that_is_too_long_is_a_caller_error(int format)
     {
         using var register = new Register(Mail);
         register.Chain.TypedFormat = format;
@@ -251,7 +251,7 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public async Task A_mistake_in_the_declaration_of_an_index_is_named()
+    public async Task A_mistake_in_the_declaration_of_an_index_is_reported()
     {
         using var register = new Register(Age);
 

@@ -41,7 +41,7 @@ public sealed class InspectionTests
     [InlineData("rows", "99999999999999999999", null, "the key is '9")]
     [InlineData("rows", null, "xyz", "the cursor 'xyz' is not from this list")]
     [InlineData("rows", null, "0063", "the cursor '0063' is not from this list")]
-    public async Task A_wrong_table_key_or_cursor_is_named(string table, string? key, string? cursor, string message)
+    public async Task A_wrong_table_key_or_cursor_is_reported(string table, string? key, string? cursor, string message)
     {
         var views = await ViewsOfAsync<(long, Guid), int>(rows => rows[(1, Guid.Empty)] = 1);
 

@@ -15,21 +15,21 @@ public sealed class LatestReadTests
     public LatestReadTests() => _kitchen.Run(Command(1, nameof(Do), "{}"));
 
     [Fact]
-    public void A_due_timer_takes_a_block()
+    public void A_read_is_ordered_when_a_timer_is_due()
     {
         Assert.NotNull(TryRead(nameof(Ask), Next with { Time = Next.Time + Kitchen.Period - TimeSpan.FromMilliseconds(1) }));
         Assert.Null(TryRead(nameof(Ask), Next with { Time = Next.Time + Kitchen.Period }));
     }
 
     [Fact]
-    public void A_version_or_format_that_has_not_begun_takes_a_block()
+    public void A_read_is_ordered_when_a_version_or_format_is_pending()
     {
         Assert.Null(TryRead(nameof(Ask), Next with { Version = 2 }));
         Assert.Null(TryRead(nameof(Ask), Next with { TypedFormat = 2 }));
     }
 
     [Fact]
-    public void Only_the_query_that_uses_the_time_takes_a_block()
+    public void Only_a_query_that_uses_the_time_is_ordered()
     {
         Assert.Null(TryRead(nameof(AskTime), Next));
         Assert.NotNull(TryRead(nameof(Ask), Next));

@@ -32,7 +32,7 @@ public sealed class PagingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cursor_from_elsewhere_is_a_mistake_of_the_caller()
+    public async Task A_cursor_from_elsewhere_is_a_caller_error()
     {
         await FillAsync();
         var own = (await _register.ListAsync("b", 1, cursor: null)).Next!;
@@ -86,7 +86,7 @@ public sealed class PagingTests : IDisposable
     [InlineData(0)]
     [InlineData(1_001)]
     [InlineData(int.MaxValue)]
-    public async Task A_page_size_out_of_bounds_is_a_mistake_of_the_caller(int size)
+    public async Task A_page_size_out_of_bounds_is_a_caller_error(int size)
     {
         var refusal = await Assert.ThrowsAsync<RefusedException>(() => _register.ListAsync("b", size, cursor: null));
 

@@ -18,7 +18,7 @@ public sealed class ProblemDetailsTests
     [InlineData(null, "503 CommandTooLarge True", ClientFailure.Overloaded, ClientFailure.CommandTooLarge)]
     [InlineData("order-17", "503 Denied True", ClientFailure.Denied)]
     [InlineData("order-17", "503 CommandTooLarge True", ClientFailure.CommandTooLarge)]
-    public async Task The_rejection_of_a_retry_is_no_verdict_on_earlier_attempts(string? key, string expected, params ClientFailure[] failures)
+    public async Task The_rejection_of_a_retry_does_not_decide_the_outcome_of_earlier_attempts(string? key, string expected, params ClientFailure[] failures)
     {
         var shop = new TypedClient(new ClientTests.Unreliable(_chain, failures));
 
@@ -36,7 +36,7 @@ public sealed class ProblemDetailsTests
     [Theory]
     [InlineData(null, "503 TooLate False")]
     [InlineData("order-17", "503 TooLate True")]
-    public async Task A_late_retry_is_no_verdict_on_an_attempt_with_a_later_deadline(string? key, string expected)
+    public async Task A_late_retry_does_not_decide_the_outcome_of_an_attempt_with_a_later_deadline(string? key, string expected)
     {
         var clock = new TestClock();
         // A TypedClient uses the system clock for any client but an InMemoryClient.

@@ -45,7 +45,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_key_that_is_too_long_is_the_mistake_of_the_caller()
+    public async Task A_key_that_is_too_long_is_a_caller_error()
     {
         var refusal = await Assert.ThrowsAsync<RefusedException>(() => _office.SendAsync(new Remind(new string('a', 2_000), 1)));
 

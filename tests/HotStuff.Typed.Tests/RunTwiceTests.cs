@@ -5,12 +5,12 @@ namespace HotStuff.Typed.Tests;
 public sealed class RunTwiceTests
 {
     [Fact]
-    public async Task An_answer_from_the_clock_is_named() => Assert.Matches(
+    public async Task A_response_that_depends_on_the_clock_is_reported() => Assert.Matches(
         """^Do\{\} is not deterministic: it returned "\d+", and then "\d+"\.""",
         await FailureAsync(() => new OneTable<int, int>(_ => DateTimeOffset.UtcNow.Ticks)));
 
     [Fact]
-    public async Task A_random_row_is_named() => Assert.Matches(
+    public async Task A_random_row_is_reported() => Assert.Matches(
         """it wrote rows: "[-\w]+", and then rows: "[-\w]+"\.""",
         await FailureAsync(() => new OneTable<int, Guid>(rows => (rows[1] = Guid.NewGuid()) == Guid.Empty)));
 

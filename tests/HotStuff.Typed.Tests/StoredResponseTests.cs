@@ -79,7 +79,7 @@ public sealed class StoredResponseTests
     }
 
     [Fact]
-    public void An_authority_gains_no_room_by_issuing_names()
+    public void An_authority_gains_no_capacity_by_issuing_names()
     {
         for (var name = 0; name < 2_000; name++)
             Send("Order", Order, Grant($"{name}", authority: 1));
@@ -114,7 +114,7 @@ public sealed class StoredResponseTests
     }
 
     [Fact]
-    public async Task An_empty_identifier_is_none()
+    public async Task An_empty_identifier_is_treated_as_absent()
     {
         var office = new TypedClient(new InMemoryClient(_office));
 
@@ -136,7 +136,7 @@ public sealed class StoredResponseTests
     }
 
     [Fact]
-    public async Task A_response_that_was_not_stored_is_no_verdict_on_an_attempt_that_is_still_in_flight()
+    public async Task A_response_that_was_not_stored_does_not_decide_the_outcome_of_an_attempt_that_is_still_in_flight()
     {
         var office = new TypedClient(new ClientTests.Unreliable(new InMemoryClient(_office), ClientFailure.TimedOut));
 
@@ -146,7 +146,7 @@ public sealed class StoredResponseTests
     [Theory]
     [InlineData(null, false)]
     [InlineData("k", true)]
-    public async Task A_refusal_that_was_not_stored_is_no_verdict_on_another_call_with_its_identifier(string? request, bool mayRun)
+    public async Task A_refusal_that_was_not_stored_does_not_decide_the_outcome_of_another_call_with_its_identifier(string? request, bool mayRun)
     {
         var office = new TypedClient(new InMemoryClient(new Office(maxResponseBytes: 1)));
 

@@ -39,7 +39,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task Each_kind_of_key_comes_back_as_it_was()
+    public async Task Each_kind_of_key_round_trips()
     {
         var key = new Key(Guid.NewGuid(), Problem.SoldOut, new DateOnly(2030, 2, 3), DateTimeOffset.UnixEpoch, true, ('x', 255));
 
@@ -59,7 +59,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task Nulls_and_sorted_strings_come_back_as_they_were()
+    public async Task Nulls_and_sorted_strings_round_trip()
     {
         var row = new Notes(null, ImmutableSortedDictionary.Create<string, int>(StringComparer.OrdinalIgnoreCase).Add("a", 1).Add("B", 2), null);
         var client = new OneTable<int, Notes>(rows =>

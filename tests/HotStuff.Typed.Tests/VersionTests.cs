@@ -54,7 +54,7 @@ public sealed class VersionTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void The_formats_stay_as_they_are(int format)
+    public void The_stored_formats_are_stable(int format)
     {
         var shop = new Old.Shop();
         byte[][] commands =

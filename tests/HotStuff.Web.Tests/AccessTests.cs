@@ -110,7 +110,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void The_token_opens_everything_from_everywhere_and_nothing_like_it_does()
+    public void Only_the_exact_token_grants_access_from_any_address()
     {
         Assert.Equal(0, WithToken(ServerUnderTest.Token).Status);
         Assert.Equal(401, WithToken(ServerUnderTest.Token[..^1]).Status);
@@ -167,7 +167,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task The_cookie_is_for_this_site_and_not_for_scripts()
+    public async Task The_cookie_is_SameSite_and_HttpOnly()
     {
         await using var server = await ServerUnderTest.StartAsync(withToken: true);
 
@@ -182,7 +182,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_token_file_that_will_not_do_is_one_line()
+    public void An_invalid_token_file_gives_a_one_line_error()
     {
         var open = ServerUnderTest.WriteToken(mode: UnixFileMode.UserRead | UnixFileMode.GroupRead);
         var brief = ServerUnderTest.WriteToken("short");

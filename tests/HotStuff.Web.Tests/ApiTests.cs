@@ -175,7 +175,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task A_replica_that_does_not_answer_is_a_problem_and_no_wait_without_end()
+    public async Task An_unresponsive_replica_gives_problem_details_after_a_timeout()
     {
         var time = new ManualTime();
         await using var server = await ServerUnderTest.StartAsync(time: time);
@@ -220,7 +220,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task A_port_in_use_is_one_line()
+    public async Task A_port_in_use_gives_a_one_line_error()
     {
         await using var server = await ServerUnderTest.StartAsync();
         var port = server.Client.BaseAddress!.Port;
@@ -231,7 +231,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task A_host_that_does_not_exist_is_one_line()
+    public async Task A_host_that_does_not_exist_gives_a_one_line_error()
     {
         await using var node = SampleNode.Create();
 

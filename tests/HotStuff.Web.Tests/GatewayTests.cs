@@ -60,7 +60,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_key_with_the_byte_zero_stands_in_the_query()
+    public async Task A_key_with_a_zero_byte_is_passed_in_the_query_string()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
 
@@ -107,11 +107,11 @@ public sealed class GatewayTests
     [InlineData("/kv/%u0041", null)]
     [InlineData("/KV/a", null)]
     [InlineData("http://localhost/kv/a", null)]
-    public void A_key_is_any_bytes(string target, string? key) =>
+    public void A_key_may_contain_any_bytes(string target, string? key) =>
         Assert.Equal(key, KeyPath.TryRead(target) is { } bytes ? Convert.ToHexStringLower(bytes) : null);
 
     [Fact]
-    public void A_key_is_not_too_long()
+    public void An_oversized_key_is_rejected()
     {
         Assert.NotNull(KeyPath.TryRead("/kv/" + new string('a', KeyValueCommand.MaxKeyBytes)));
         Assert.Null(KeyPath.TryRead("/kv/" + new string('a', KeyValueCommand.MaxKeyBytes + 1)));
@@ -121,7 +121,7 @@ public sealed class GatewayTests
     [InlineData("/kv/", "is not a key")]
     [InlineData("/KV/a", "is not a key")]
     [InlineData("/kv/a?read=dirty", "allowed: linearizable, stale")]
-    public async Task A_bad_request_is_a_problem(string path, string detail)
+    public async Task A_bad_request_gets_problem_details(string path, string detail)
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
 
@@ -181,7 +181,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_long_body_that_says_no_length_is_too_large_also_when_it_is_longer_than_the_server_reads()
+    public async Task A_body_without_a_length_is_rejected_also_beyond_the_read_limit_of_the_server()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
         using var request = new HttpRequestMessage(HttpMethod.Put, "/kv/a");
@@ -254,7 +254,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task The_description_has_every_route()
+    public async Task The_OpenAPI_document_has_every_route()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
 
@@ -274,7 +274,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task The_description_of_the_api_promises_every_value_of_a_status()
+    public async Task The_OpenAPI_document_lists_every_status_value()
     {
         await using var server = await ServerUnderTest.StartAsync();
 

@@ -10,7 +10,7 @@ public sealed partial class PageTests
     public static TheoryData<string> Modules => [.. PageFiles.Names.Where(name => name.EndsWith(".js", StringComparison.Ordinal))];
 
     [Fact]
-    public void Every_kind_of_occurrence_has_a_mark_and_a_lesson_and_no_other_has()
+    public void Exactly_the_known_event_kinds_have_a_marker_and_an_explanation()
     {
         var kinds = Enum.GetNames<OccurrenceKind>().Select(JsonNamingPolicy.CamelCase.ConvertName).Order().ToArray();
 
@@ -57,7 +57,7 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public void The_page_of_a_run_stands_alone()
+    public void The_page_of_a_run_is_self_contained()
     {
         var page = ReplayPage.Create("{\"title\":\"\\u003C/script\\u003E\"}");
 

@@ -15,7 +15,7 @@ public sealed class PeerAddressTests
     private readonly Clock _clock = new();
 
     [Fact]
-    public void A_notice_ends_with_its_key_however_far_ahead_it_is_dated()
+    public void An_address_notice_expires_with_its_key_even_if_it_is_dated_far_ahead()
     {
         var epoch = Current;
         var addresses = new NodeAddresses(_ => epoch, _clock);

@@ -35,7 +35,7 @@ public sealed class ProofActorTests : ActorTests
     }
 
     [Fact]
-    public void The_last_two_checkpoints_are_proven_the_latest_first()
+    public void Proofs_cover_the_last_two_checkpoints_newest_first()
     {
         var actor = Start(_entries);
         Assert.Equal(KeyProofs.Types.Lack.Checkpoint, Ask(actor).Lack);

@@ -62,7 +62,7 @@ public sealed class PendingDraftTests
     }
 
     [Fact]
-    public void More_than_f_validators_withdraw_a_draft_for_good()
+    public void More_than_f_validators_withdraw_a_draft_permanently()
     {
         _pending.Offer(Approved(_first, 0, 3), default);
         Withdraw(3);

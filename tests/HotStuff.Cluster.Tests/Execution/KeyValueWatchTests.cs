@@ -52,7 +52,7 @@ public sealed class KeyValueWatchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_watch_above_the_chain_is_told_by_the_first_check_that_does_not_time_out(bool inStatus)
+    public async Task A_watch_beyond_the_chain_height_fails_at_the_first_completed_check(bool inStatus)
     {
         await using var client = await ChainOfAsync(new Chain(), 3);
         var watch = new KeyValueWatch(new FirstCheckTimesOut(client, inStatus), [], new Height(1000));

@@ -76,7 +76,7 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Nothing_counts_before_a_hello()
+    public async Task A_frame_before_the_hello_closes_the_connection()
     {
         await using var cluster = await StartAsync();
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);
@@ -88,7 +88,7 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_connection_without_a_hello_ends_in_time()
+    public async Task A_connection_without_a_hello_times_out()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync(configure: options => options with { TimeProvider = time });
@@ -141,7 +141,7 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_port_full_of_silent_connections_lets_clients_in_and_ends_the_one_idle_the_longest()
+    public async Task A_full_port_evicts_the_longest_idle_connection_for_a_new_client()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync(
@@ -166,7 +166,7 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [PlatformFact(Needs.SecondLoopback)]
-    public async Task An_address_with_most_of_the_connections_makes_room_for_others_and_takes_none_of_theirs()
+    public async Task The_address_with_most_connections_is_evicted_first_and_cannot_evict_others()
     {
         const string Elsewhere = "127.0.0.2";
         var time = new ManualTime();
@@ -214,7 +214,7 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_client_that_takes_nothing_for_half_a_minute_is_disconnected()
+    public async Task A_client_that_reads_nothing_for_half_a_minute_is_disconnected()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync(configure: options => options with { TimeProvider = time });

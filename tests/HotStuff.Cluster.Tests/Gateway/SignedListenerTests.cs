@@ -112,7 +112,7 @@ public sealed class SignedListenerTests
     }
 
     [Fact]
-    public async Task Each_kind_of_chain_refuses_clients_of_the_other_in_words()
+    public async Task Signed_and_unsigned_chains_reject_each_others_clients_with_a_reason()
     {
         await using var signed = await FakeCluster.StartAsync(isSigned: true);
         await using var unsigned = await FakeCluster.StartAsync(isSigned: false);

@@ -18,7 +18,7 @@ public sealed class UnreadAnswersTests
     [Theory]
     [InlineData("queries")]
     [InlineData("handovers")]
-    public async Task A_client_that_reads_its_answers_late_is_read_no_further_and_gets_them_all(string kind)
+    public async Task A_slow_reader_gets_backpressure_and_loses_no_response(string kind)
     {
         await using var cluster = await FakeCluster.StartAsync(
             configure: options => options with { MaxHeldBytes = MaxQueued / 4, MaxQueuedBytes = MaxQueued, MaxOverheadRate = 1e9 });

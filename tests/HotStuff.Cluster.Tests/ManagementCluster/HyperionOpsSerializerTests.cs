@@ -12,7 +12,7 @@ public sealed class HyperionOpsSerializerTests : Akka.TestKit.Xunit2.TestKit
     public HyperionOpsSerializerTests() => _serializer = new HyperionOpsSerializer((ExtendedActorSystem)Sys);
 
     [Fact]
-    public void Messages_come_out_as_they_went_in()
+    public void Messages_round_trip()
     {
         var frame = (OpsMessages.Frame)Through(new OpsMessages.Frame { Replica = 3, Json = [1, 2, 3] });
         Assert.Equal((3, 3), (frame.Replica, frame.Json.Length));
@@ -33,7 +33,7 @@ public sealed class HyperionOpsSerializerTests : Akka.TestKit.Xunit2.TestKit
         () => Through(new OpsMessages.Frame { Json = new byte[HyperionOpsSerializer.MaxBytes] }));
 
     [Fact]
-    public void Changed_bytes_are_a_message_or_refused_and_allocate_no_more_than_they_are_long()
+    public void Corrupt_bytes_decode_or_are_rejected_with_bounded_allocation()
     {
         var valid = _serializer.ToBinary(new OpsMessages.Frame { Replica = 3, Json = new byte[40] });
         Gen.Select(Gen.Int[0, valid.Length - 1], Gen.Byte, Gen.Int[0, valid.Length]).Array[1, 4].Sample(changes =>

@@ -102,7 +102,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leaving_takes_no_longer_than_allowed_when_the_others_are_gone()
+    public async Task Leaving_times_out_when_the_other_members_are_gone()
     {
         var (a, b) = await StartTwo("200 ms");
         await a.System.Terminate();
@@ -161,7 +161,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_port_in_use_is_one_line_that_names_key_and_port()
+    public void A_port_in_use_gives_a_one_line_error_that_names_key_and_port()
     {
         var port = PortOf(Start("5 s", []));
         var refused = Assert.Throws<SettingsException>(() => OpsSystem.Start(Settings("5 s"), "127.0.0.1", port, [], []));

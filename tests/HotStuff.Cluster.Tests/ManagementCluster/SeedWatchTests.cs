@@ -20,7 +20,7 @@ public sealed class SeedWatchTests : Akka.TestKit.Xunit2.TestKit
             """) => ActorOfAsTestActorRef<SeedWatch>(SeedWatch.Props(new SeedWatch.Setup([Seed], () => _reachable, AnswersAsync, _found)));
 
     [Fact]
-    public async Task A_seed_that_is_there_and_no_member_for_long_is_found()
+    public async Task A_reachable_seed_outside_the_cluster_is_detected()
     {
         Look(5);
         Assert.Equal(0, _asked);
@@ -30,7 +30,7 @@ public sealed class SeedWatchTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void Nothing_is_searched_while_a_seed_is_a_member_or_away_for_a_moment()
+    public void Seeds_are_not_probed_while_one_is_a_member_or_briefly_absent()
     {
         for (var i = 0; i < 3; i++)
         {

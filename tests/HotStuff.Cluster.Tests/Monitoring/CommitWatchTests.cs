@@ -13,7 +13,7 @@ public sealed class CommitWatchTests
     public CommitWatchTests() => _watch = new CommitWatch(_time);
 
     [Fact]
-    public void Commands_that_wait_while_nothing_is_committed_are_noticed_and_forgotten_with_the_next_commit()
+    public void A_stall_is_detected_and_is_cleared_by_the_next_commit()
     {
         Assert.Null(Look(commands: 7, oldest: 1, after: 0));
         Assert.Null(Look(commands: 7, oldest: 1, after: 30));

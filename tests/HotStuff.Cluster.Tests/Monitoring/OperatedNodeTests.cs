@@ -9,7 +9,7 @@ public sealed class OperatedNodeTests
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_node_tells_how_it_is_which_peers_it_has_and_which_blocks()
+    public async Task A_node_reports_its_status_peers_and_blocks()
     {
         await using var nodes = new TestNodes(4);
         for (var i = 0; i < 4; i++)
@@ -83,7 +83,7 @@ public sealed class OperatedNodeTests
     }
 
     [Fact]
-    public async Task A_node_leaves_the_operators_cluster_serves_on_and_joins_again()
+    public async Task A_node_keeps_serving_while_it_leaves_and_rejoins_the_management_cluster()
     {
         await using var nodes = new TestNodes(2);
         for (var i = 0; i < 2; i++)

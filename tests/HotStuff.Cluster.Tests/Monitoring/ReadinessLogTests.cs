@@ -17,7 +17,7 @@ public sealed class ReadinessLogTests : Akka.TestKit.Xunit2.TestKit
     public ReadinessLogTests() => _log = new ReadinessLog(observer: null!, Sys.Log, TimeProvider.System);
 
     [Fact]
-    public void A_reason_is_logged_once_and_once_when_it_is_over()
+    public void A_readiness_problem_is_logged_when_it_starts_and_when_it_ends()
     {
         EventFilter.Warning("not ready: its clock is 15 s behind those of the others").ExpectOne(() => Note(Slow, Slow, Slow));
         EventFilter.Warning().Expect(0, Moment, () => Note(new Readiness($"its clock is {16} s behind those of the others"), Slow));

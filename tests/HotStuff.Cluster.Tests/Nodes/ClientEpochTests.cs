@@ -19,7 +19,7 @@ public sealed class ClientEpochTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_client_counts_on_while_all_replicas_are_replaced_and_nothing_is_counted_twice_or_lost(bool signed)
+    public async Task No_increment_is_lost_or_repeated_while_all_replicas_are_replaced(bool signed)
     {
         await using var nodes = new TestNodes(4, signedCommands: signed);
         for (var i = 0; i < 4; i++)

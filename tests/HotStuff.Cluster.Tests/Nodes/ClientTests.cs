@@ -41,7 +41,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_query_that_throws_on_all_replicas_ends_none_of_them()
+    public async Task A_query_that_throws_crashes_no_replica()
     {
         await using var nodes = await StartAsync(signed: true, () => new ExecutorQueryTests.Fragile());
         await using var client = await nodes.ConnectAsync();
@@ -54,7 +54,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_session_that_made_room_for_others_is_renewed_and_nothing_runs_twice()
+    public async Task An_evicted_session_is_renewed_and_no_command_runs_twice()
     {
         await using var nodes = await StartAsync(signed: true, limits: TestNodes.Limits with { MaxSessions = 2 });
         await using var client = await nodes.ConnectAsync();

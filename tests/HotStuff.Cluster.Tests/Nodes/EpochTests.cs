@@ -163,7 +163,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public async Task A_replica_that_was_paused_when_the_epoch_of_its_new_keys_began_comes_along()
+    public async Task A_replica_that_was_paused_during_its_key_rotation_catches_up()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)

@@ -14,7 +14,7 @@ public sealed class RecoveryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_node_that_was_away_while_the_others_forgot_its_blocks_comes_back_by_a_snapshot(bool durable)
+    public async Task A_node_that_missed_pruned_blocks_catches_up_from_a_snapshot(bool durable)
     {
         await using var nodes = await StartAsync(durable);
         await using var client = await nodes.ConnectAsync();

@@ -62,7 +62,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task A_clients_port_in_use_is_one_line_and_leaves_nothing_behind()
+    public async Task A_clients_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind()
     {
         await using var nodes = new TestNodes(1);
         var port = nodes.Genesis.Validators[0].Address.Ports.Client;
@@ -88,7 +88,7 @@ public sealed class ReplicaNodeTests
     }
 
     [PlatformFact(Needs.SecondLoopback)]
-    public async Task A_replica_that_moves_says_where_it_is_and_others_and_clients_that_run_find_it_there()
+    public async Task A_moved_replica_announces_its_address_to_running_peers_and_clients()
     {
         await using var nodes = new TestNodes(4);
         for (var i = 0; i < 4; i++)
@@ -106,7 +106,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task A_consensus_port_in_use_is_one_line_and_leaves_nothing_behind()
+    public async Task A_consensus_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind()
     {
         await using var nodes = new TestNodes(1);
         var port = nodes.Genesis.Validators[0].Address.Ports.Consensus;
@@ -121,7 +121,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task An_ops_port_in_use_is_one_line_and_leaves_nothing_behind()
+    public async Task An_ops_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind()
     {
         await using var nodes = new TestNodes(1);
         var port = nodes.Genesis.Validators[0].Address.Ports.Ops;
@@ -135,7 +135,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task A_data_directory_in_use_is_one_line_and_leaves_nothing_behind()
+    public async Task A_data_directory_in_use_gives_a_one_line_error_and_leaves_nothing_behind()
     {
         await using var nodes = new TestNodes(1);
         using (ReplicaStores.Open(Path.Combine(nodes.Directory, "r0"), Durability.Os, nodes.Genesis.ChainId, nodes.Genesis.Limits))
@@ -162,7 +162,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task The_end_of_the_ops_system_does_not_disturb_consensus_nor_the_end_of_the_node()
+    public async Task Terminating_the_ops_system_affects_neither_consensus_nor_shutdown()
     {
         await using var nodes = new TestNodes(1);
         var node = await nodes.StartAsync(0, "ops.enabled = on");

@@ -27,7 +27,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_does_what_its_grant_says_also_after_its_session_was_forgotten()
+    public async Task A_grant_still_applies_after_its_session_was_evicted()
     {
         await using var nodes = await StartAsync(Limits with { MaxSessions = 2 });
         await using var alice = await HotStuffClient.ConnectAsync(nodes.ClientOptions with { Credentials = Grant(nodes, "alice", "a/") });

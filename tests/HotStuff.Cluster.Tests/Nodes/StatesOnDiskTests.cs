@@ -10,7 +10,7 @@ public sealed class StatesOnDiskTests
     private static readonly ProtocolLimits Whole = TestNodes.Limits with { SnapshotBlocks = 16, PagedCheckpoints = false };
 
     [Fact]
-    public async Task A_running_chain_moves_to_the_disk_replica_by_replica_and_then_to_pages_and_back()
+    public async Task A_running_chain_migrates_its_state_to_disk_and_switches_snapshot_kinds_both_ways()
     {
         await using var nodes = new TestNodes(4, Whole);
         for (var i = 0; i < 4; i++)
@@ -44,7 +44,7 @@ public sealed class StatesOnDiskTests
     }
 
     [Fact]
-    public async Task A_replica_without_a_data_directory_takes_checkpoints_of_pages_too()
+    public async Task A_replica_without_a_data_directory_takes_incremental_snapshots_too()
     {
         await using var nodes = new TestNodes(1, Whole with { PagedCheckpoints = true });
         await nodes.StartAsync(0);

@@ -38,7 +38,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_that_restarts_on_its_port_is_reached_again_and_reaches_again_without_a_quarantine()
+    public async Task A_restarted_peer_reconnects_in_both_directions_without_a_quarantine()
     {
         var (a, b) = (Start(0), Start(1));
         await Exchange(a, b);
@@ -126,7 +126,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     ];
 
     [Fact]
-    public void A_port_in_use_is_one_line_that_names_key_and_port()
+    public void A_port_in_use_gives_a_one_line_error_that_names_key_and_port()
     {
         Start(0);
         var refused = Assert.Throws<SettingsException>(() => Start(0));
@@ -135,7 +135,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public void A_nodes_akka_section_may_exchange_the_transport_but_not_open_the_boundary()
+    public void The_akka_section_may_replace_the_transport_but_not_weaken_its_security()
     {
         var settings = Settings("""
             akka.remote.enabled-transports = ["akka.remote.own"]
@@ -159,7 +159,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     [InlineData("remote.enabled-transports = [\"akka.remote.sokets\"]", "akka.remote.enabled-transports is [akka.remote.sokets]; ")]
     [InlineData("remote.enabled-transports = []", "akka.remote.enabled-transports is []; allowed: a list with akka.remote.sockets, ")]
     [InlineData("actor.creation-timeout = lots", "the section akka cannot be used: ")]
-    public void A_mistake_in_a_nodes_akka_section_is_one_line(string line, string problem)
+    public void A_mistake_in_a_nodes_akka_section_gives_a_one_line_error(string line, string problem)
     {
         var settings = Settings($"akka.{line}");
 

@@ -31,7 +31,7 @@ public sealed class HoconFileTests : IDisposable
         Assert.Equal(expected, Settings($"hotstuff {{ {line}\n}}").DataDirectory);
 
     [Fact]
-    public void Lists_are_made_of_elements_that_are_set()
+    public void Lists_skip_unset_substitutions_and_can_be_concatenated()
     {
         Assert.Equal(["a:1", "b:2"], Settings("hotstuff.ops.seeds = [${?SEED}, ${?UNSET}, \"b:2\"]").Ops.Seeds);
         Assert.Equal(["a:1", "b:2"], Settings("hotstuff.ops { seeds = [a:1]\n seeds += b:2 }").Ops.Seeds);
@@ -123,14 +123,14 @@ public sealed class HoconFileTests : IDisposable
     [InlineData("hotstuff { ops.seeds = [a:1] x }", "the value in line 1 mixes different kinds of values; allowed: only text, only lists or only objects")]
     [InlineData("include url(\"http://x\")", "the include in line 1 names no file; allowed: include \"FILE\"")]
     [InlineData("a = ${b}, b = ${a}", "${a} in line 1 is neither a key nor set in the environment; ${?a} may be unset")]
-    public void A_mistake_is_named_with_its_line(string text, string problem)
+    public void A_mistake_is_reported_with_its_line(string text, string problem)
     {
         var file = Write("node.conf", text);
         Assert.Equal($"{file} is not HOCON: {problem}", RefusalOf(file));
     }
 
     [Fact]
-    public void A_file_that_includes_itself_or_requires_one_that_is_not_there_is_refused()
+    public void A_file_that_includes_itself_or_requires_one_that_is_missing_is_refused()
     {
         var file = Write("node.conf", "include \"node.conf\"");
         Assert.Contains("nests includes more than 10 deep", RefusalOf(file), StringComparison.Ordinal);
@@ -139,7 +139,7 @@ public sealed class HoconFileTests : IDisposable
     }
 
     [Fact]
-    public void Brackets_without_end_are_refused_rather_than_followed()
+    public void Excessively_nested_brackets_are_rejected()
     {
         var file = Write("node.conf", $"a = {new string('[', 1_000_000)}");
         Assert.EndsWith("line 1 nests brackets more than 100 deep", RefusalOf(file), StringComparison.Ordinal);
@@ -194,14 +194,14 @@ public sealed class HoconFileTests : IDisposable
     [Theory]
     [InlineData("\r")]
     [InlineData("\r\n")]
-    public void Lines_end_as_in_any_editor(string end) =>
+    public void All_kinds_of_line_endings_are_accepted(string end) =>
         Assert.Equal("/srv/r0", Settings($"# r0{end}hotstuff.data-directory = /srv/r0{end}").DataDirectory);
 
     public static TheoryData<string> Encodings => ["utf-8", "utf-16", "utf-16BE", "utf-32"];
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void A_file_is_read_in_whatever_Unicode_it_was_saved(string encoding)
+    public void A_file_is_read_in_any_Unicode_encoding(string encoding)
     {
         var file = Path.Combine(_files.FullName, "node.conf");
         File.WriteAllText(file, "hotstuff {\r\n data-directory = \"dät ☃\"\r\n}\r\n", Encoding.GetEncoding(encoding));

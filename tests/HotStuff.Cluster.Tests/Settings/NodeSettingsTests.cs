@@ -145,14 +145,14 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("traces.sample = 1.5", "hotstuff.traces.sample is '1.5'; allowed: 0 to 1")]
     [InlineData("traces.sample = NaN", "hotstuff.traces.sample is 'NaN'; allowed: 0 to 1")]
     [InlineData("traces.endpoint = \"collector:4318\"", "hotstuff.traces.endpoint is 'collector:4318'; allowed: http://... or https://...")]
-    public void A_value_that_is_not_allowed_is_one_line_with_key_value_and_what_is_allowed(string line, string message)
+    public void A_value_that_is_not_allowed_gives_a_one_line_error_with_key_value_and_what_is_allowed(string line, string message)
     {
         var refused = Assert.Throws<SettingsException>(() => Read(line));
         Assert.Equal(message, refused.Message);
     }
 
     [Fact]
-    public void A_key_that_does_not_exist_is_named_with_a_suggestion()
+    public void A_key_that_does_not_exist_is_reported_with_a_suggestion()
     {
         var file = WriteFile("hotstuff.pacemaker.base = 1s");
         var refused = Assert.Throws<SettingsException>(() => NodeConfiguration.Load(file, new Hashtable()));
@@ -193,7 +193,7 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_read_or_parsed_is_named()
+    public void A_file_that_cannot_be_read_or_parsed_is_reported()
     {
         var missing = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         Assert.StartsWith($"{missing} cannot be read: ", Assert.Throws<SettingsException>(() => NodeConfiguration.Load(missing, new Hashtable())).Message);

@@ -8,7 +8,7 @@ public sealed class ProgramVersionTests
     [InlineData("1.0.0+ci.12.1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d", "1.0.0+ci.12.1a2b3c4", "1.0.0+ci-12-1a2b3c4")]
     [InlineData("1.0.0-rc.1", "1.0.0-rc.1", "1.0.0")]
     [InlineData("1.0.0", "1.0.0", "1.0.0")]
-    public void Two_builds_of_one_version_are_told_apart_by_their_commits(string whole, string shown, string ofMember)
+    public void Two_builds_of_one_version_are_distinguished_by_their_commits(string whole, string shown, string ofMember)
     {
         Assert.Equal(shown, ProgramVersion.Shorten(whole));
         Assert.Equal(ofMember, ProgramVersion.WithoutPrerelease(shown));

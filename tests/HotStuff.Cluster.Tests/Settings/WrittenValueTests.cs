@@ -126,7 +126,7 @@ public sealed class WrittenValueTests
     [InlineData("seed-0:4053 seed-1:4053")]
     [InlineData("[\"seed-0:4053\", \"seed-1:4053\"]")]
     [InlineData("akka.tcp://ops@seed-0:4053,akka.tcp://ops@seed-1:4053")]
-    public void Seeds_are_a_list_whatever_stands_between_them(string text) =>
+    public void Seeds_are_parsed_with_any_separator(string text) =>
         Assert.Equal(["seed-0:4053", "seed-1:4053"], Read("OPS__SEEDS", text).Ops.Seeds);
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class WrittenValueTests
     }
 
     [Fact]
-    public void A_directory_whose_name_has_such_signs_is_found_when_it_is_there()
+    public void An_existing_directory_may_have_special_characters_in_its_name()
     {
         var directory = Directory.CreateTempSubdirectory("hotstuff-names-");
         try
@@ -186,7 +186,7 @@ public sealed class WrittenValueTests
     }
 
     [Fact]
-    public void A_variable_of_ours_that_sets_nothing_is_named_with_the_key_that_it_resembles()
+    public void An_unknown_HOTSTUFF_variable_is_reported_with_the_most_similar_key()
     {
         var refused = Assert.Throws<SettingsException>(() => Read("DATA_DIR", "/data"));
         Assert.Equal("HOTSTUFF__DATA_DIR: there is no key hotstuff.data-dir; did you mean hotstuff.data-directory?", refused.Message);

@@ -37,7 +37,7 @@ public sealed class CeremonyFileTests : IDisposable
     }
 
     [Fact]
-    public void How_a_file_is_laid_out_does_not_matter()
+    public void The_formatting_of_a_file_does_not_matter()
     {
         var message = _ceremony.States[0].Published[CeremonyRound.Roster];
         var file = _exchange.Publish(message)!;
@@ -56,7 +56,7 @@ public sealed class CeremonyFileTests : IDisposable
     [InlineData("body.clientPort", "0", "body.clientPort is 0; allowed: 1 to 65535")]
     [InlineData("body.colour", "1", "body.colour is not a known key; allowed: ")]
     [InlineData("colour", "1", "colour is not a known key; allowed: ")]
-    public void A_malformed_message_is_one_line(string key, string? value, string expected)
+    public void A_malformed_message_gives_a_one_line_error(string key, string? value, string expected)
     {
         var file = _exchange.Publish(_ceremony.States[0].Published[CeremonyRound.Roster])!;
         var root = JsonNode.Parse(File.ReadAllText(file))!;
@@ -67,7 +67,7 @@ public sealed class CeremonyFileTests : IDisposable
     }
 
     [Fact]
-    public void Truncated_and_overlong_files_are_one_line_each()
+    public void Truncated_and_overlong_files_give_a_one_line_error()
     {
         var file = _exchange.Publish(_ceremony.States[0].Published[CeremonyRound.Roster])!;
         var content = File.ReadAllText(file);
@@ -174,7 +174,7 @@ public sealed class CeremonyFileTests : IDisposable
     [InlineData("published", "[]", "published is a list of 0; allowed: a list of 1 to 6 objects")]
     [InlineData("leftOut", "[4]", "leftOut is a list; allowed: a list of up to 4 indices of replicas")]
     [InlineData("published.0.replica", "4", "published is something else; allowed: messages of different rounds, an enrolment first")]
-    public void A_malformed_state_file_is_one_line_without_the_secret(string key, string? value, string expected)
+    public void A_malformed_state_file_gives_a_one_line_error_without_the_secret(string key, string? value, string expected)
     {
         CeremonyStateFile.Create(StateFile, _ceremony.States[0]);
         var root = JsonNode.Parse(File.ReadAllText(StateFile))!;

@@ -91,7 +91,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void More_complaints_than_can_be_false_disqualify_a_dealer_without_its_answer()
+    public void More_than_f_complaints_disqualify_a_dealer_without_its_response()
     {
         var ceremony = new TestCeremony(4).Corrupt<CeremonyBody.Deal>(1, deal => deal with { Shares = [deal.Shares[0], deal.Shares[1], deal.Shares[0], deal.Shares[0]] });
 
@@ -203,7 +203,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void A_dealer_that_shows_different_deals_is_found_out_and_the_others_continue_without_it()
+    public void A_dealer_that_shows_different_deals_is_detected_and_the_others_continue_without_it()
     {
         var ceremony = new TestCeremony(4);
         ceremony.Run(before: CeremonyRound.Complain);

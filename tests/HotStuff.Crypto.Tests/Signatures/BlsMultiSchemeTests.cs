@@ -96,7 +96,7 @@ public sealed class BlsMultiSchemeTests
     }
 
     [Fact]
-    public void Keys_without_their_proofs_or_with_anothers_or_with_commitments_are_refused()
+    public void Keys_with_missing_or_foreign_proofs_or_with_commitments_are_rejected()
     {
         var suite = SignatureSuites.Get("bls-multi");
         var (first, second) = (Group.Genesis.Validators[0].ShareKey, Group.Genesis.Validators[1].ShareKey);
@@ -123,7 +123,7 @@ public sealed class BlsMultiSchemeTests
     }
 
     [Fact]
-    public void A_scheme_is_of_a_committee_and_keys_that_fit()
+    public void A_scheme_needs_keys_that_match_its_committee()
     {
         var keys = new MultiSignatureKeys(Group.Genesis.Validators.Select(validator => BlsKeyText.Read(validator.ShareKey[..192])), 2);
 

@@ -66,6 +66,6 @@ public class BlsThresholdSchemeTests
     [Theory]
     [InlineData("bls")]
     [InlineData("bls-multi")]
-    public void A_share_secret_that_is_no_number_below_the_order_is_refused(string signatures) =>
+    public void A_share_secret_must_be_below_the_group_order(string signatures) =>
         Assert.Null(SignatureSuites.Get(signatures).ImportShare(Enumerable.Repeat((byte)0xff, BlsSecretKey.Size).ToArray()));
 }

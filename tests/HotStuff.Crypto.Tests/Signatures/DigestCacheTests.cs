@@ -21,7 +21,7 @@ public sealed class DigestCacheTests
         });
 
     [Fact]
-    public void Statement_and_signature_are_told_apart_by_their_lengths()
+    public void Statement_and_signature_are_distinguished_by_their_lengths()
     {
         var cache = new ShareCache();
         cache.Add(cache.KeyOf([1, 2], new SignatureShare(default, new Signature(new byte[] { 3 }))));

@@ -5,7 +5,7 @@ namespace HotStuff.Crypto.Tests;
 public sealed class RecentHashesTests
 {
     [Fact]
-    public void A_statement_is_hashed_once_until_sixteen_others_have_come()
+    public void The_hashes_of_the_last_sixteen_statements_are_cached()
     {
         var hashed = new List<byte>();
         var recent = new RecentHashes(statement =>

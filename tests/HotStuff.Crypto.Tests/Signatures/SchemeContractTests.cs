@@ -50,7 +50,7 @@ public sealed class SchemeContractTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_certificate_says_nothing_about_another_statement_or_group(string signatures)
+    public void A_certificate_is_invalid_for_another_statement_or_group(string signatures)
     {
         var group = SchemeGroup.Of(signatures);
         var certificate = group.Certificate(0, 1, 2);
@@ -170,7 +170,7 @@ public sealed class SchemeContractTests
     }
 
     [Fact]
-    public void An_unknown_scheme_is_one_line_with_the_names_there_are()
+    public void An_unknown_scheme_is_rejected_with_the_list_of_known_ones()
     {
         var problem = Assert.Throws<ConfigurationProblemException>(() => SignatureSuites.Get("rsa"));
 

@@ -125,7 +125,7 @@ public sealed class Ed25519VerifierTests
     }
 
     [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
-    public void Another_way_to_write_a_commitment_of_small_order_is_refused(Kernel kernel)
+    public void A_non_canonical_commitment_of_small_order_is_rejected(Kernel kernel)
     {
         foreach (var encoding in UnusualEncodings())
         {
@@ -135,7 +135,7 @@ public sealed class Ed25519VerifierTests
     }
 
     [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
-    public void Another_way_to_write_a_key_is_refused(Kernel kernel)
+    public void A_non_canonical_key_is_rejected(Kernel kernel)
     {
         foreach (var encoding in UnusualEncodings())
         {

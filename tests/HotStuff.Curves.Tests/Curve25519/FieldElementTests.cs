@@ -59,7 +59,7 @@ public sealed class FieldElementTests
         });
 
     [Fact]
-    public void The_smallest_form_is_written_whatever_the_limbs() => Elements(ulong.MaxValue).Sample(
+    public void Encoding_is_canonical_for_any_limbs() => Elements(ulong.MaxValue).Sample(
         a =>
         {
             var bytes = new byte[FieldElement.Size];
@@ -121,7 +121,7 @@ public sealed class FieldElementTests
         iter: 100);
 
     [Fact]
-    public void A_ratio_has_a_root_if_Euler_says_so() => Gen.Select(Elements(Reduced), Elements(Reduced).Where(v => !Number(v).IsZero)).Sample(
+    public void Square_roots_of_ratios_agree_with_the_Euler_criterion() => Gen.Select(Elements(Reduced), Elements(Reduced).Where(v => !Number(v).IsZero)).Sample(
         (u, v) =>
         {
             var ratio = Number(u) * BigInteger.ModPow(Number(v), P - 2, P) % P;

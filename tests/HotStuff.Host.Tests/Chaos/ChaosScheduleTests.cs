@@ -15,7 +15,7 @@ public sealed class ChaosScheduleTests
     }
 
     [Fact]
-    public void The_first_rounds_of_a_seed_are_always_these()
+    public void The_first_rounds_of_a_seed_are_stable()
     {
         // A failed run tells the user to replay its seed, so a seed's schedule must not change.
         Assert.Equal(
@@ -24,7 +24,7 @@ public sealed class ChaosScheduleTests
     }
 
     [Fact]
-    public void Never_more_than_f_replicas_are_down_but_in_a_blackout_or_a_loss_of_power_and_never_more_than_half_are_cut_off()
+    public void Never_more_than_f_replicas_are_down_but_in_a_blackout_or_a_power_loss_and_never_more_than_half_are_cut_off()
     {
         foreach (var (size, action) in Sizes.SelectMany(size => Actions(3, size).Select(action => (size, action))))
         {

@@ -40,7 +40,7 @@ public sealed class ExperimentFileTests
     }
 
     [Fact]
-    public async Task All_runs_of_the_definitions_that_come_with_the_project_can_be_made()
+    public async Task All_bundled_experiment_definitions_are_valid()
     {
         var files = Directory.GetFiles(Path.Combine(Checkout.Root, "benchmarks", "experiments"), "*.json");
 
@@ -51,7 +51,7 @@ public sealed class ExperimentFileTests
     }
 
     [Fact]
-    public async Task A_combination_that_bench_would_refuse_is_said_before_anything_is_run()
+    public async Task An_invalid_combination_is_reported_before_any_run()
     {
         using var directory = new TemporaryDirectory();
         await File.WriteAllTextAsync(directory.File("bad.json"), """{ "name": "bad", "description": "", "axes": { "rate": [5, "fast"] } }""");

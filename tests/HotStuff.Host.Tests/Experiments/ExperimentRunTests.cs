@@ -133,7 +133,7 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_is_not_a_result_is_named()
+    public async Task A_file_that_is_not_a_result_is_reported()
     {
         await RunAsync();
         var file = _directory.File("raw/leaders=reputation,load=low.1.json");

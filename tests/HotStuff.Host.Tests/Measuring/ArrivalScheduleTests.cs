@@ -10,7 +10,7 @@ public sealed class ArrivalScheduleTests
     [InlineData(3, 7)]
     [InlineData(4, 1000)]
     [InlineData(4, 333_333)]
-    public void Steady_commands_of_all_clients_together_are_at_equal_distances(int clients, double rate)
+    public void Steady_arrivals_of_all_clients_are_evenly_spaced(int clients, double rate)
     {
         var all = Enumerable.Range(0, clients).SelectMany(client => DueTimes(Load(clients, rate), client, 1000)).Order().Take(1000).ToArray();
 

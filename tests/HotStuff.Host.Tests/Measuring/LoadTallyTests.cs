@@ -7,7 +7,7 @@ public sealed class LoadTallyTests
     private static readonly ProcessUse NoUse = new(0, 0, 0, 0, 0);
 
     [Fact]
-    public void Acknowledged_counts_when_the_answer_comes_and_latency_when_the_command_was_meant_to_be_sent()
+    public void Throughput_counts_at_the_response_and_latency_at_the_scheduled_send_time()
     {
         var tally = new LoadTally(Window(2));
         tally.Acknowledge(At(-0.5), At(0.5), 10);

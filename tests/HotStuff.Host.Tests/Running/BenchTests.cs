@@ -105,7 +105,7 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_offered_beyond_what_clients_may_have_under_way_is_refused_and_counted_and_no_failure()
+    public async Task Load_above_the_in_flight_limit_is_rejected_and_counted_without_failing_the_bench()
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound, "bench", "--in-process", "--rate", "200000", "--max-outstanding", "50", "--duration", "1", "--warmup", "0", "--replicas", "7",
@@ -140,7 +140,7 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task What_the_clients_of_a_bench_saw_is_judged_when_that_is_asked_for()
+    public async Task A_bench_checks_linearizability_on_request()
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound, "bench", "--check", "--duration", "2", "--warmup", "0", "--outstanding", "64", "--kill-leader-at", "1", "--timeout", "200",

@@ -21,7 +21,7 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
     }
 
     [Fact]
-    public async Task Down_does_not_say_that_nothing_ran_while_a_replica_runs_that_it_cannot_name()
+    public async Task Down_reports_a_running_replica_that_it_cannot_identify()
     {
         (await cluster.UpAsync()).Succeeded();
         var path = cluster.File("replica-3.pid");

@@ -103,7 +103,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_node_leaves_the_operators_cluster_under_load_without_affecting_clients()
+    public async Task A_node_leaves_the_management_cluster_under_load_without_affecting_clients()
     {
         await HasMembersAsync(3, 4);
         var load = HotStuffProcess.RunAsync(

@@ -8,7 +8,7 @@ namespace HotStuff.Host.Tests.Running;
 public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFiles>
 {
     [Fact]
-    public async Task A_receipt_convinces_without_the_cluster_also_when_it_is_of_a_later_epoch()
+    public async Task A_receipt_of_any_epoch_verifies_offline()
     {
         var output = (await VerifyAsync(files.First)).Succeeded();
         Assert.Contains("put colour green", output, StringComparison.Ordinal);

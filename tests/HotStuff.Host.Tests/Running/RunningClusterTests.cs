@@ -87,7 +87,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Theory]
     [InlineData("--replicas", "7", "4")]
     [InlineData("--leaders", "round-robin", "shuffled")]
-    public async Task Up_refuses_to_make_another_cluster_of_the_one_that_is_there(string option, string given, string existing)
+    public async Task Up_rejects_options_that_contradict_the_existing_cluster(string option, string given, string existing)
     {
         var result = await cluster.TryAsync("up", option, given);
 
@@ -117,7 +117,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task A_result_file_that_cannot_be_written_is_told_before_anything_is_done()
+    public async Task An_unwritable_result_file_is_reported_before_the_command_runs()
     {
         var result = await cluster.TryAsync("kv", "put", "unwritten", "x", "--json", Path.Combine(cluster.File("genesis.json"), "x.json"));
 

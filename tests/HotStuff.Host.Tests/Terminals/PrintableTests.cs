@@ -12,10 +12,10 @@ public sealed class PrintableTests
     public void Control_characters_are_escaped(string text, string shown) => Assert.Equal(shown, Printable.Of(text));
 
     [Fact]
-    public void Bytes_that_are_no_text_stay_different() =>
+    public void Different_non_text_bytes_are_printed_differently() =>
         Assert.Equal("k\\xff k\\xfe", $"{Printable.Of([(byte)'k', 0xFF])} {Printable.Of([(byte)'k', 0xFE])}");
 
     [Fact]
-    public void Lines_stay_where_they_are_wanted() =>
+    public void Line_breaks_are_kept_on_request() =>
         Assert.Equal("one\n\ttwo\\x1b", Printable.Of(Encoding.UTF8.GetBytes("one\n\ttwo\u001b"), keepsLines: true));
 }

@@ -64,7 +64,7 @@ public sealed class AkkaFrameTests
     }
 
     [Fact]
-    public void A_message_is_taken_apart_without_being_copied()
+    public void A_message_is_parsed_without_copying()
     {
         ReadOnlyMemory<byte> bytes = AkkaBytes.Message(To, payload: new byte[100_000]);
         Assert.Equal(0, Allocated(bytes));

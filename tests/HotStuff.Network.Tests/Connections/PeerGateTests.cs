@@ -97,7 +97,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_few_such_messages_end_the_connection()
+    public async Task Repeated_forbidden_messages_close_the_connection()
     {
         using var attacker = await MeetAsync();
         await attacker.SendAsync([.. Enumerable.Repeat(Frame("kill"), InboundConnection.MaxStrikes + 5), AkkaBytes.Message(Victim)]);
@@ -217,7 +217,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handshake_in_a_peers_name_takes_nothing_away_from_the_peer()
+    public async Task A_forged_handshake_does_not_disturb_the_real_peer()
     {
         using var peer = await MeetAsync();
         for (var i = 0; i < 5; i++)

@@ -11,7 +11,7 @@ public sealed class RefusalLogTests : TestKit
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void All_are_counted_and_one_line_is_written_for_each_reason_and_interval()
+    public void Every_rejection_is_counted_and_each_reason_is_logged_once_per_interval()
     {
         var log = new RefusalLog(Sys, _time);
         EventFilter.Warning(contains: "refused what 10.0.0.1:1234 sent: Malformed (").ExpectOne(() => Refuse(TransportRefusal.Malformed, 1_000));
@@ -41,7 +41,7 @@ public sealed class RefusalLogTests : TestKit
     }
 
     [Fact]
-    public void A_line_names_the_cause_where_there_is_more_to_say()
+    public void A_log_line_includes_the_cause_if_there_is_one()
     {
         var log = new RefusalLog(Sys, _time);
         EventFilter.Warning(start: "10.0.0.1:1234 has the certificate of r2, not of r1: refused (1 so far").ExpectOne(

@@ -26,7 +26,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task A_replica_that_is_another_than_the_one_at_the_address_is_refused()
+    public async Task An_unexpected_replica_at_an_address_is_rejected()
     {
         var (near, _) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), Of(2, TlsMode.Required));
         Assert.Equal((null, TransportRefusal.Certificate), (near.Stream, near.Refusal));

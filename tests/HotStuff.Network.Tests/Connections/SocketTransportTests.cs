@@ -127,7 +127,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_frame_of_the_largest_size_is_taken_though_the_bound_is_reached_by_it()
+    public async Task A_frame_of_the_maximum_size_is_accepted_although_it_fills_the_queue()
     {
         var (a, b) = await MeetAsync();
         for (var i = 0; i < 3; i++)
@@ -138,7 +138,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Both_sides_learn_of_the_end_and_the_peer_is_reached_again()
+    public async Task Both_sides_notice_a_disconnect_and_can_reconnect()
     {
         var (one, other) = (await _transports.StartAsync(), await _transports.StartAsync());
         for (var i = 0; i < 3; i++)
@@ -154,7 +154,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_peer_that_is_not_there_is_an_invalid_association()
+    public async Task A_peer_that_is_missing_is_an_invalid_association()
     {
         var one = await _transports.StartAsync();
         var nowhere = one.Address.WithPort(TestPorts.Next());

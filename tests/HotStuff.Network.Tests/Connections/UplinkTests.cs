@@ -104,7 +104,7 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_room()
+    public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_capacity()
     {
         var (queue, isObsolete) = (Connect(_arrived), false);
         queue.SendLater(Envelope, Frame(50_001), Urgency.Lane, mayCut: true);

@@ -58,7 +58,7 @@ public sealed class ConsensusMailboxTests : TestKit
     }
 
     [Fact]
-    public void Many_threads_never_get_more_in_than_the_bound()
+    public void Concurrent_senders_never_exceed_the_bound()
     {
         Parallel.For(0, 10_000, i => Enqueue(new ClientMessage(i)));
         Assert.Equal(2, _queue.Count);

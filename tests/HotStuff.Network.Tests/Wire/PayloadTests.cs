@@ -104,7 +104,7 @@ public sealed class PayloadTests
     [Theory]
     [InlineData(50, true)]
     [InlineData(200, false)]
-    public void A_disseminated_batch_keeps_the_bytes_that_it_came_in_but_not_many_more(int padding, bool keeps)
+    public void A_disseminated_batch_retains_its_receive_buffer_only_if_little_is_wasted(int padding, bool keeps)
     {
         var bytes = WireEncoder.Encode(new ReplicaId(1), new LaneBatch(7, Batches[0]))(0x77).Bytes;
         byte[] buffer = [.. bytes, .. new byte[padding]];

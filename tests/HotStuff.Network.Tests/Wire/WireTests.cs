@@ -120,7 +120,7 @@ public sealed class WireTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(10, false)]
-    public void A_block_keeps_the_bytes_that_it_came_in_but_not_many_more(int times, bool keeps)
+    public void A_block_retains_its_receive_buffer_only_if_little_is_wasted(int times, bool keeps)
     {
         var frame = Samples.Frames[0];
         var buffer = new byte[frame.Bytes.Length * times];

@@ -250,7 +250,7 @@ public class BehaviourEffectTests
     }
 
     [Fact]
-    public void Every_behaviour_is_drawn_by_some_seeds_and_with_seven_replicas_different_ones_meet()
+    public void Seeds_draw_every_behaviour_and_combine_different_ones_with_seven_replicas()
     {
         var drawn = Enumerable.Range(1, 300).Select(seed => Planner.Draw((ulong)seed, new WorldSpec { Replicas = 7, Faults = ["byzantine", "improvisers"] })
             .Faults.OfType<Fault.Byzantine>().ToList()).ToList();

@@ -49,7 +49,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Keys_are_judged_apart_and_the_key_that_is_wrong_is_named()
+    public void Keys_are_checked_separately_and_the_violating_key_is_reported()
     {
         var wrong = new[] { Put(0, 1, "a", "x"), Get(2, 3, "b", "x") };
 
@@ -88,7 +88,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void The_verdict_on_a_short_history_is_that_of_trying_all_orders()
+    public void The_verdict_on_a_short_history_matches_a_brute_force_search()
     {
         var command = Gen.OneOf(
             Gen.Const(KeyValueCommand.Get(Key("k"))),

@@ -33,7 +33,7 @@ public class TwinsCountingTests
 
     [Fact]
     [Trait("Run", "long")]
-    public void Every_sequence_is_in_the_set_without_symmetry()
+    public void Without_symmetry_reduction_the_set_has_every_sequence()
     {
         Assert.Equal(Distinct(TwinsGenerator.Wide(upToSymmetry: false)), Math.Pow(Leaders.Length * WithQuorum.Length, 2) * Leaders.Length * Partitions.Length);
         foreach (var calm in new[] { 1, 2 })
@@ -43,7 +43,7 @@ public class TwinsCountingTests
     }
 
     [Fact]
-    public void There_are_as_many_classes_in_the_set_as_Burnside_counts()
+    public void The_number_of_classes_matches_the_Burnside_lemma()
     {
         Assert.Equal(
             TwinsGenerator.Wide().Count(),

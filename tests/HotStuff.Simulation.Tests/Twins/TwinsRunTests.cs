@@ -42,28 +42,28 @@ public class TwinsRunTests
     public void More_twins_break_nothing_while_the_epoch_changes(string protocol) => AssertHoldsWithChange(protocol, 4 * Share, 100);
 
     [Fact]
-    public void A_replica_that_votes_against_its_lock_is_found_out_in_chained() =>
+    public void A_replica_that_votes_against_its_lock_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(2), new BrokenRules(new ChainedRules(), "chained") { VotesForAll = true });
 
     [Fact]
-    public void A_replica_that_never_locks_is_found_out_in_chained() =>
+    public void A_replica_that_never_locks_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(2), new BrokenRules(new ChainedRules(), "chained") { LockOf = new NoLock() });
 
     [Fact]
-    public void A_commit_after_two_certified_blocks_instead_of_three_is_found_out_in_chained() =>
+    public void A_commit_after_two_certified_blocks_instead_of_three_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new ChainedRules(), "hotstuff2") { CommitOf = new HotStuff2Rules() });
 
     [Fact]
-    public void A_replica_that_votes_against_its_lock_is_found_out_in_hotstuff2() =>
+    public void A_replica_that_votes_against_its_lock_is_detected_in_hotstuff2() =>
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new HotStuff2Rules(), "hotstuff2") { VotesForAll = true });
 
     [Fact]
-    public void A_lock_that_lags_by_a_block_is_found_out_in_hotstuff2() =>
+    public void A_lock_that_lags_by_a_block_is_detected_in_hotstuff2() =>
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new HotStuff2Rules(), "hotstuff2") { LockOf = new ChainedRules() });
 
     [Fact]
     [Trait("Run", "long")]
-    public void A_replica_that_votes_against_its_lock_is_found_out_in_basic() =>
+    public void A_replica_that_votes_against_its_lock_is_detected_in_basic() =>
         IsFoundIn(TwinsGenerator.Wide(), new BrokenRules(new BasicRules(), "basic") { VotesForAll = true });
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class GroupTests
     private static readonly Point<Fp2> P2 = Point<Fp2>.From(G2.Generator);
 
     [Fact]
-    public void Multiples_of_the_generators_are_those_of_another_implementation()
+    public void Multiples_of_the_generators_match_another_implementation()
     {
         var multiples = VectorFile.Read("noble.json").GetProperty("multiples");
         foreach (var multiple in multiples.EnumerateArray())

@@ -128,7 +128,7 @@ public sealed class FpTests
     }
 
     [Fact]
-    public void A_number_has_a_root_if_Euler_says_so() => BelowP.Sample(
+    public void Square_roots_agree_with_the_Euler_criterion() => BelowP.Sample(
         a =>
         {
             var isSquare = BigInteger.ModPow(a, (P - 1) / 2, P) <= 1;
@@ -164,7 +164,7 @@ public sealed class FpTests
         });
 
     [Fact]
-    public void A_mask_selects() => Pairs.Sample(
+    public void Conditional_selection_follows_its_mask() => Pairs.Sample(
         pair =>
         {
             Fp.Select(ToFp(pair.A), ToFp(pair.B), 0, out var first);

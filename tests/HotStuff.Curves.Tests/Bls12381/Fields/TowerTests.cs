@@ -69,7 +69,7 @@ public sealed class TowerTests
         iter: 100);
 
     [Fact]
-    public void A_line_is_multiplied_as_any_element() => Gen.Select(Fp12s, Fp2s, Fp2s).Sample(
+    public void Sparse_line_multiplication_matches_full_multiplication() => Gen.Select(Fp12s, Fp2s, Fp2s).Sample(
         (a, b0, b1) =>
         {
             var line = Make([b0, Fp2.Zero, b1, Fp2.One, Fp2.Zero, Fp2.Zero]);

@@ -10,7 +10,7 @@ namespace HotStuff.Curves.Tests.Keys;
 public sealed class SignatureTests
 {
     [Fact]
-    public void Hashes_keys_and_signatures_are_those_of_another_implementation()
+    public void Hashes_keys_and_signatures_match_another_implementation()
     {
         var vectors = VectorFile.Read("noble.json").GetProperty("signatures");
         foreach (var vector in vectors.EnumerateArray())
@@ -108,7 +108,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public void A_disposed_key_is_cleared_and_of_no_use()
+    public void A_disposed_key_is_zeroed_and_unusable()
     {
         var key = BlsSecretKey.Generate();
         var message = HashedMessage.Of("message"u8);

@@ -62,7 +62,7 @@ public sealed class MultiSignatureTests : IDisposable
         Assert.False(_keys.Verify(Message, signers, Combined(_keys, Shares(_secrets)[..3])));
 
     [Fact]
-    public void Signatures_and_proofs_of_possession_are_those_of_another_implementation()
+    public void Signatures_and_proofs_of_possession_match_another_implementation()
     {
         var vector = VectorFile.Read("noble.json").GetProperty("multiSignature");
         var message = HashedMessage.OfAggregate(vector.GetProperty("message").Bytes());
@@ -162,7 +162,7 @@ public sealed class MultiSignatureTests : IDisposable
     }
 
     [Fact]
-    public void More_sets_of_signers_than_are_kept_verify_all_the_same()
+    public void Signer_sets_beyond_the_cache_still_verify()
     {
         var secrets = Secrets(12);
         var keys = KeysOf(secrets, 6);

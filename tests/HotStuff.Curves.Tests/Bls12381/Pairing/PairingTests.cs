@@ -17,7 +17,7 @@ public sealed class PairingTests
     }
 
     [Fact]
-    public void Pairings_are_those_of_another_implementation()
+    public void Pairings_match_another_implementation()
     {
         var pairings = VectorFile.Read("noble.json").GetProperty("pairings");
         foreach (var pairing in pairings.EnumerateArray())

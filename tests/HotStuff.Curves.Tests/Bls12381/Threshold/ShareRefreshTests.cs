@@ -3,7 +3,7 @@ namespace HotStuff.Curves.Tests.Threshold;
 public sealed class ShareRefreshTests
 {
     [Fact]
-    public void Refreshed_shares_are_others_of_the_same_secret()
+    public void Refreshed_shares_differ_but_keep_the_secret()
     {
         using var group = ThresholdDealer.Deal(3, 4);
         using var polynomial = SecretPolynomial.Draw(2, 4);

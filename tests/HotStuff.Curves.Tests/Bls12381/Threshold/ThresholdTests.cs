@@ -308,7 +308,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Many_certificates_verify_at_once_and_one_bad_one_spoils_them()
+    public void Batch_verification_fails_if_one_certificate_is_invalid()
     {
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
