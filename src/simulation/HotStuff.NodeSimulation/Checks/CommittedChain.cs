@@ -14,9 +14,6 @@ internal sealed class CommittedChain(NodeWorld world)
     /// <summary>The number of restores so far; null between a loss and the end of its restore.</summary>
     public int? History { get; private set; } = 0;
 
-    /// <summary>The size of all blocks that were ever committed, including lost ones.</summary>
-    public long Bytes { get; private set; }
-
     public StrangerCheck Strangers { get; } = new(world);
 
     public Height Height { get; private set; }
@@ -45,7 +42,7 @@ internal sealed class CommittedChain(NodeWorld world)
         }
 
         Strangers.Committed(block);
-        Bytes += block.Size;
+        world.Totals.Committed(block);
         world.Agenda.Mix(BitConverter.ToUInt64(block.Id.Hash.ToArray()));
         if (world.IsTraced)
             world.Note($"{node.Id} is the first to commit height {block.Height.Number}, with {block.CommandCount} commands");

@@ -21,7 +21,6 @@ internal sealed class NodeWorld
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
     private readonly Dice _dice;
     private readonly NodeSpec _spec;
-    private readonly ByteTotals _totals;
     private TimeSpan _deadline;
     private NodeViolation? _violation;
     private string _waitingFor = "the faults to end";
@@ -31,7 +30,7 @@ internal sealed class NodeWorld
     {
         _dice = new Dice((ulong)seed);
         _spec = spec;
-        _totals = new ByteTotals(this);
+        Totals = new ByteTotals(this);
         IsTraced = isTraced;
         Plan = spec.Adjust(NodePlan.Draw(_dice.Fork(), spec));
         ExtendDeadline();
@@ -57,6 +56,8 @@ internal sealed class NodeWorld
     public Operator Operator { get; }
 
     public CommittedChain Chain { get; }
+
+    public ByteTotals Totals { get; }
 
     public Workload Workload { get; }
 
@@ -173,7 +174,7 @@ internal sealed class NodeWorld
             if (port == Operator.AddressOf(0).Ports.Consensus)
                 PeerTraffic.Watch(near, far.Owner.Machine);
             if (port != Operator.AddressOf(0).Ports.Client)
-                _totals.Watch(near, far.Owner.Machine);
+                Totals.Watch(near, far.Owner.Machine);
         };
         Operator.Found();
         NodeFaults.Prepare(this);
@@ -226,7 +227,7 @@ internal sealed class NodeWorld
         await WaitAsync(judge, Workload.WhyUnfinished);
         await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge, Chain.LastCommands));
         Chain.VerifyLostCommands();
-        _totals.CheckTrafficAndDisks();
+        Totals.CheckTrafficAndDisks();
         Workload.Verify();
         if (Plan.IsWatched && !Operator.Epochs.Any(epoch => epoch.Limits.PagedCheckpoints))
             Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
@@ -265,6 +266,6 @@ internal sealed class NodeWorld
         var check = new BoundsCheck();
         if (check.FindExcess(running, KnownBounds.Of(node.Settings, Operator.Epochs)) is { } excess)
             Fail(Checks.Bounded, $"on {node.Id}, {excess}");
-        _totals.CheckMemory(node, check);
+        Totals.CheckMemory(node, check);
     }
 }
