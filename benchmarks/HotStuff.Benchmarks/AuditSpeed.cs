@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Cluster;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.TestKit;
