@@ -29,7 +29,9 @@ public sealed class ClusterTests
     [Fact]
     public async Task The_sample_loses_no_event_when_a_node_crashes_a_replica_loses_its_disk_and_another_hides_events()
     {
-        await using var chain = await TestCluster.CreateAsync<EventStore>(Options);
+        // Hiding wraps the event store, so it can write only full snapshots.
+        var limits = Options.Limits with { PagedCheckpoints = false };
+        await using var chain = await TestCluster.CreateAsync<EventStore>(Options with { Limits = limits });
         await chain.UpgradeAsync<Hiding>(0);
         await using var link = new ReconnectingClient(new ClientOptions { Genesis = Genesis.Load(chain.GenesisFile) });
         var port = FreePorts.BasePort(2);

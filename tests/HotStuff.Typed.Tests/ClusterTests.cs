@@ -17,7 +17,9 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_replica_saves_its_state_when_its_host_stops_and_resumes_with_its_stored_responses()
     {
-        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Chain = ChainOptions.Default, Replicas = 1 });
+        // With incremental snapshots the database always exists, so it would not show that the stop has saved the state.
+        var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { PagedCheckpoints = false } };
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Chain = chain, Replicas = 1 });
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         var saved = Path.Combine(cluster.DataDirectoryOf(0), "state", "live");
         await shop.SendAsync(new Old.Stock("tea", 1), "first");

@@ -105,7 +105,7 @@ public sealed class RecordedChain : IAsyncLifetime
 
     private async Task IncrementUntilCheckpointAsync(HotStuffClient client, string name, Epoch epoch)
     {
-        await IncrementAsync(client, 12);
+        await IncrementAsync(client, 16);
         await Eventually.Holds(async () => (await BackUpAsync(name)).Checkpoint?.Statement.Epoch == epoch);
     }
 
