@@ -227,7 +227,8 @@ public sealed class ReplicaNodeTests
         var all = await nodes.StatusAsync();
         return all.All(status => status is { StateDigest: not null })
             && all.Select(status => status!.StateDigest).Distinct().Count() == 1
-            && all.All(status => status!.CommandsExecuted == commands);
+            // A replica that resumes from its saved state counts only the commands since its start.
+            && all.Max(status => status!.CommandsExecuted) == commands;
     });
 
     /// <summary>The node starts on the same ports and the same directory, and works.</summary>
