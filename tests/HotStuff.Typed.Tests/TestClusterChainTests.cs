@@ -1,7 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Typed.Tests;
 

@@ -17,7 +17,7 @@ public abstract class ClusterScenarios : ActorTests
     protected ActorCluster Cluster { get; private set; } = null!;
 
     /// <summary>The messages that have passed the filters.</summary>
-    protected List<ReplicaMessage> Delivered { get; } = [];
+    private protected List<ReplicaMessage> Delivered { get; } = [];
 
     protected void Start(string protocol, string? leaders, int replicas = 4) =>
         Start(new ActorClusterOptions { Replicas = replicas, Chain = new ChainOptions { Protocol = protocol, Leaders = leaders } });
