@@ -7,13 +7,13 @@ namespace HotStuff.StateMachine.Tests;
 /// <summary>The state of a chain whose limits change with its epochs.</summary>
 public sealed class ChangedLimitsTests
 {
-    private static readonly ProtocolLimits First = new() { ClientWindow = 20, MaxSessions = 4, MaxBlockBytes = 1024, MaxCommandBytes = 16 };
+    private static readonly ProtocolLimits First = FirstOf(Formats.Default);
 
-    private static readonly Gen<ProtocolLimits> Limits = Gen.Select(
+    private static Gen<ProtocolLimits> LimitsAfter(ProtocolLimits first) => Gen.Select(
         Gen.Int[2, 40],
         Gen.Int[1, 4],
         Gen.Int[1, 3],
-        (window, sessions, kilobytes) => First with { ClientWindow = window, MaxSessions = sessions, MaxBlockBytes = kilobytes * 1024 });
+        (window, sessions, kilobytes) => first with { ClientWindow = window, MaxSessions = sessions, MaxBlockBytes = kilobytes * 1024 });
 
     // Some segments come too early or twice, and the epoch changes before some of them.
     private static readonly Gen<(int Client, int First, int Count, byte Size, bool IsNext)[]> Steps =
@@ -22,7 +22,7 @@ public sealed class ChangedLimitsTests
     [Fact]
     public void A_replica_that_goes_from_a_closing_block_to_a_snapshot_of_the_next_epoch_has_the_state_of_the_others()
     {
-        var (next, limits) = (new Epoch(1), new ProtocolLimits());
+        var (next, limits) = (new Epoch(1), Formats.Default.Limits);
         var (late, other) = (new ReplicatedState(new KeyValueStore(), limits), new ReplicatedState(new KeyValueStore(), limits));
         var closing = BlockOf(Epoch.Genesis, 1, EpochChange.Create(next, "configuration"u8.ToArray()));
         late.Execute(closing);
@@ -39,14 +39,18 @@ public sealed class ChangedLimitsTests
         Assert.Equal(other.Digest(), late.Digest());
     }
 
-    [Fact]
-    public void A_replica_restored_from_a_snapshot_of_any_epoch_continues_like_the_others() =>
-        Gen.Select(Steps, Limits.Array[60], Gen.Int[0, 59]).Sample(
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replica_restored_from_a_snapshot_of_any_epoch_continues_like_the_others(bool isSigned) =>
+        Gen.Select(Steps, LimitsAfter(FirstOf(Formats.Of(isSigned))).Array[60], Gen.Int[0, 59]).Sample(
             (steps, limits, cut) =>
             {
-                ProtocolLimits LimitsIn(Epoch epoch) => epoch == Epoch.Genesis ? First : limits[(int)epoch.Number - 1];
-                var steady = new ReplicatedState(new CountingMachine(), First) { LimitsIn = LimitsIn };
-                var restored = new ReplicatedState(new CountingMachine(), First) { LimitsIn = LimitsIn };
+                var formats = Formats.Of(isSigned);
+                var first = FirstOf(formats);
+                ProtocolLimits LimitsIn(Epoch epoch) => epoch == Epoch.Genesis ? first : limits[(int)epoch.Number - 1];
+                var steady = new ReplicatedState(new CountingMachine(), first) { LimitsIn = LimitsIn };
+                var restored = new ReplicatedState(new CountingMachine(), first) { LimitsIn = LimitsIn };
                 var epoch = Epoch.Genesis;
                 for (var i = 0; i < steps.Length; i++)
                 {
@@ -54,8 +58,8 @@ public sealed class ChangedLimitsTests
                         restored.Restore(Make.Snapshot(steady.Snapshot), Make.Chain);
                     var step = steps[i];
                     epoch = step.IsNext ? epoch.Next : epoch;
-                    var segment = Make.Segment(step.Client, step.First, step.Count, sequence => [step.Size, (byte)sequence]);
-                    var block = BlockOf(epoch, i + 1, segment);
+                    var segment = formats.Segment(step.Client, step.First, step.Count, sequence => [step.Size, (byte)sequence]);
+                    var block = BlockOf(formats, epoch, i + 1, segment);
                     var results = steady.Execute(block);
                     if (i >= cut)
                         Assert.Equal(results.SelectMany(Make.Hex), restored.Execute(block).SelectMany(Make.Hex));
@@ -112,9 +116,14 @@ public sealed class ChangedLimitsTests
         Assert.True(state.IsSnapshotDue);
     }
 
+    private static ProtocolLimits FirstOf(Formats formats) =>
+        formats.Limits with { ClientWindow = 20, MaxSessions = 4, MaxBlockBytes = 1024, MaxCommandBytes = 16 };
+
     private static ReplicatedState StateWith(ProtocolLimits second) =>
         new(new CountingMachine(), First) { LimitsIn = epoch => epoch == Epoch.Genesis ? First : second };
 
-    private static Block BlockOf(Epoch epoch, long height, params CommandSegment[] segments) => Block.Create(
+    private static Block BlockOf(Epoch epoch, long height, params CommandSegment[] segments) => BlockOf(Formats.Default, epoch, height, segments);
+
+    private static Block BlockOf(Formats formats, Epoch epoch, long height, params CommandSegment[] segments) => formats.CreateBlock(
         Make.Chain, epoch, new View(height), new Height(height), new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments);
 }

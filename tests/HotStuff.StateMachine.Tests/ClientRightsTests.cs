@@ -6,7 +6,7 @@ using HotStuff.Testing;
 namespace HotStuff.StateMachine.Tests;
 
 /// <summary>Client rights on a chain that has authorities. These tests use a digest of key and message as the signature.</summary>
-public sealed class ClientRightsTests
+public class ClientRightsTests
 {
     private static readonly byte[] Authority = Key(1);
     private static readonly byte[] OtherAuthority = Key(2);
@@ -14,14 +14,21 @@ public sealed class ClientRightsTests
     private static readonly byte[] Bob = Key(11);
     private static readonly DateTimeOffset Now = new(2026, 6, 1, 12, 0, 0, TimeSpan.Zero);
 
-    private static readonly ProtocolLimits Limits = new()
-    {
-        SignedCommands = true,
-        Authorities = new ClientAuthorities([Convert.ToHexString(Authority)]),
-    };
-
-    private readonly ReplicatedState _state = StateUnder(Limits);
+    private readonly ReplicatedState _state;
     private long _sequence;
+
+    public ClientRightsTests()
+        : this(Formats.Default.Limits)
+    {
+    }
+
+    private protected ClientRightsTests(ProtocolLimits limits)
+    {
+        Limits = limits with { Authorities = new ClientAuthorities([Convert.ToHexString(Authority)]) };
+        _state = StateUnder(Limits);
+    }
+
+    private ProtocolLimits Limits { get; }
 
     [Fact]
     public void Without_a_grant_a_client_can_do_nothing()
@@ -154,8 +161,6 @@ public sealed class ClientRightsTests
         Assert.Null(Denial(Use(Grant(ClientRights.Administer, key: Bob, name: "bob"), Bob, session: 2), session: 2));
         Assert.Null(Denial(RightsCommand.Revoke(Key(77)), session: 2));
         Assert.Null(Denial(Use(Grant(ClientRights.Write))));
-        // The last block is in the snapshot, and these commands are not signed.
-        _state.Execute(At(Now));
         _state.MarkSnapshot();
         var snapshot = Make.Snapshot(_state.Snapshot);
         var other = StateUnder(Limits);
@@ -174,11 +179,12 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_block_accepts_a_limited_number_of_grants()
+    public void In_typed_format_1_a_block_accepts_a_limited_number_of_grants()
     {
+        var state = StateUnder(Limits with { TypedFormat = 1 });
         var use = Use(Grant(ClientRights.Write));
         var segment = Make.Segment(1, 1, 300, _ => use);
-        var denied = Make.List(_state.Execute(At(Now, segment))[0]).Where(result => result.Status == CommandStatus.Denied).ToList();
+        var denied = Make.List(state.Execute(At(Now, segment))[0]).Where(result => result.Status == CommandStatus.Denied).ToList();
         Assert.Equal(44, denied.Count);
         Assert.Equal("too many clients begin to use grants at once: try again", Encoding.UTF8.GetString(denied[0].Result.Span));
     }
@@ -298,9 +304,9 @@ public sealed class ClientRightsTests
     private Block At(DateTimeOffset time, params CommandSegment[] segments)
     {
         var height = _state.Height.Number + 1;
-        return Block.Create(
-            Make.Chain, Epoch.Genesis, new View(height), new Height(height), time,
-            new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments, []);
+        return Formats.Default.CreateBlock(
+            Make.Chain, Epoch.Genesis, new View(height), new Height(height),
+            new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments, time: time);
     }
 
     private sealed class NamingMachine : IStateMachine
@@ -316,3 +322,5 @@ public sealed class ClientRightsTests
         public void Restore(ReadOnlySpan<byte> snapshot) => throw new NotSupportedException();
     }
 }
+
+public sealed class ClientRightsOfTypedFormat1Tests() : ClientRightsTests(Formats.Default.Limits with { TypedFormat = 1 });

@@ -6,10 +6,16 @@ namespace HotStuff.StateMachine.Tests;
 public sealed class ClientTableTests
 {
     private readonly CountingMachine _machine = new();
-    private readonly ClientTable _table = new(new ProtocolLimits { ClientWindow = 4, MaxSessions = 3 });
+    private Formats _formats = Formats.Default;
+    private ClientTable _table = TableOf(Formats.Default);
 
-    private List<CommandStatus> Run(int client, long first, int count) =>
-        Make.Statuses(_table.Execute(Make.Segment(client, first, count), _machine));
+    private static ClientTable TableOf(Formats formats) => new(formats.Limits with { ClientWindow = 4, MaxSessions = 3 });
+
+    private void Use(Formats formats) => (_formats, _table) = (formats, TableOf(formats));
+
+    // A client's number is its birth height, so that an eviction does not expire later clients.
+    private List<CommandStatus> Run(int client, long first, int count) => Make.Statuses(_table.Execute(
+        _formats.CreateSegment(new ClientId((UInt128)client << 88), first, new ReadOnlyMemory<byte>[count]), _machine, new Height(1_000)));
 
     [Fact]
     public void A_segment_that_comes_again_is_answered_with_the_very_same_results()
@@ -23,13 +29,14 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void Overlapping_segments_run_only_what_is_new_and_answer_the_rest_as_before()
+    public void Overlapping_unsigned_segments_run_only_what_is_new_and_answer_the_rest_as_before()
     {
-        var before = Make.Hex(_table.Execute(Make.Segment(1, 2, 1), _machine));
-        var all = Make.Hex(_table.Execute(Make.Segment(1, 1, 3), _machine));
+        Use(Formats.Unsigned);
+        var before = Make.Hex(_table.Execute(_formats.Segment(1, 2, 1), _machine));
+        var all = Make.Hex(_table.Execute(_formats.Segment(1, 1, 3), _machine));
         Assert.Equal(["1 Executed 0000000000000001", before[0], "3 Executed 0000000000000002"], all);
-        Assert.Equal(all, Make.Hex(_table.Execute(Make.Segment(1, 1, 3), _machine)));
-        Assert.Equal(all[1..], Make.Hex(_table.Execute(Make.Segment(1, 2, 2), _machine)));
+        Assert.Equal(all, Make.Hex(_table.Execute(_formats.Segment(1, 1, 3), _machine)));
+        Assert.Equal(all[1..], Make.Hex(_table.Execute(_formats.Segment(1, 2, 2), _machine)));
         Assert.Equal(3, _machine.Applied.Count);
     }
 
@@ -49,13 +56,16 @@ public sealed class ClientTableTests
     [Fact]
     public void The_window_moves_on_while_a_long_segment_runs() => Assert.All(Run(1, 1, 20), status => Assert.Equal(Executed, status));
 
-    [Fact]
-    public void A_result_is_evicted_once_it_is_a_window_behind_the_highest_executed_command()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_result_is_evicted_once_it_is_a_window_behind_the_highest_executed_command(bool isSigned)
     {
+        Use(Formats.Of(isSigned));
         Run(1, 1, 5);
         Assert.Equal([ResultForgotten, Executed, Executed, Executed, Executed], Run(1, 1, 5));
         Run(1, 7, 1);
-        Assert.Equal([ResultForgotten, ResultForgotten, ResultForgotten, Executed], Run(1, 1, 4));
+        Assert.Equal([ResultForgotten, ResultForgotten, ResultForgotten, isSigned ? NumberTaken : Executed], Run(1, 1, 4));
         Assert.Equal(6, _machine.Applied.Count);
     }
 
@@ -67,9 +77,12 @@ public sealed class ClientTableTests
         Assert.Equal(2, _table.Counters.OutsideWindow);
     }
 
-    [Fact]
-    public void The_least_recently_active_session_is_evicted()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_least_recently_active_session_is_evicted(bool isSigned)
     {
+        Use(Formats.Of(isSigned));
         Run(1, 1, 1);
         Run(2, 1, 1);
         Run(3, 1, 1);
@@ -83,8 +96,9 @@ public sealed class ClientTableTests
         Run(3, 1, 1);
         Run(4, 1, 1);
         Assert.Equal(runs, _machine.Applied.Count);
-        Run(2, 1, 1); // evicted, as if the session had never existed
-        Assert.Equal(runs + 1, _machine.Applied.Count);
+        // An evicted unsigned session looks new.
+        Assert.Equal([isSigned ? SessionExpired : Executed], Run(2, 1, 1));
+        Assert.Equal(isSigned ? runs : runs + 1, _machine.Applied.Count);
     }
 
     [Fact]
@@ -100,7 +114,7 @@ public sealed class ClientTableTests
     [Fact]
     public void Results_together_stay_within_their_bound_and_the_oldest_go_first()
     {
-        var table = new ClientTable(new ProtocolLimits { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
+        var table = new ClientTable(Formats.Default.Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
         for (var client = 1; client <= 500; client++)
         {
             table.Execute(Make.Segment(client, 1, 1, _ => [200]), _machine);
@@ -115,7 +129,7 @@ public sealed class ClientTableTests
     [Fact]
     public void A_snapshot_that_has_begun_keeps_results_that_the_table_forgets_meanwhile()
     {
-        var table = new ClientTable(new ProtocolLimits { ClientWindow = 4 });
+        var table = new ClientTable(Formats.Default.Limits with { ClientWindow = 4 });
         var (atOnce, inPieces) = (new System.Buffers.ArrayBufferWriter<byte>(), new System.Buffers.ArrayBufferWriter<byte>());
         for (var first = 1; first <= 3; first++)
             table.Execute(Make.Segment(1, first, 1), _machine);
@@ -128,11 +142,14 @@ public sealed class ClientTableTests
         Assert.Equal(atOnce.WrittenSpan, inPieces.WrittenSpan);
     }
 
-    [Fact]
-    public void Results_that_are_larger_than_a_block_are_all_answered_and_in_part_remembered()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Results_that_are_larger_than_a_block_are_all_answered_and_in_part_remembered(bool isSigned)
     {
-        var table = new ClientTable(new ProtocolLimits { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
-        var segment = Make.Segment(1, 1, 10, sequence => [(byte)(sequence == 6 ? 0 : 250)]);
+        var formats = Formats.Of(isSigned);
+        var table = new ClientTable(formats.Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
+        var segment = formats.Segment(1, 1, 10, sequence => [(byte)(sequence == 6 ? 0 : 250)]);
         var results = table.Execute(segment, _machine);
         Assert.Equal(10, _machine.Applied.Count);
         Assert.All(Make.List(results), result => Assert.Equal(CountingMachine.ResultOf(result.Sequence - 1, [(byte)(result.Sequence == 6 ? 0 : 250)]), result.Result.ToArray()));
@@ -140,40 +157,48 @@ public sealed class ClientTableTests
         var again = table.Execute(segment, _machine);
         Assert.Equal([Executed, Executed, Executed, ResultForgotten, ResultForgotten, Executed], Make.Statuses(again)[..6]);
         Assert.InRange(again.Encoded.Length, 1, 1024 + (2 * 10));
-        Assert.Equal([ResultForgotten, ResultForgotten, Executed], Make.Statuses(table.Execute(Make.Segment(1, 4, 3), _machine)));
+        List<CommandStatus> part = isSigned ? [NumberTaken, NumberTaken, NumberTaken] : [ResultForgotten, ResultForgotten, Executed];
+        Assert.Equal(part, Make.Statuses(table.Execute(formats.Segment(1, 4, 3), _machine)));
         Assert.Equal(10, _machine.Applied.Count);
     }
 
-    [Fact]
-    public void Results_of_every_length_round_trip()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Results_of_every_length_round_trip(bool isSigned)
     {
-        var table = new ClientTable(new ProtocolLimits());
+        var formats = Formats.Of(isSigned);
+        var table = new ClientTable(formats.Limits);
         byte[][] commands = [.. Enumerable.Range(0, 256).Select(i => new[] { (byte)i })];
         string[] expected =
             [.. commands.Select((command, i) => $"{i + 1} Executed {Convert.ToHexString(CountingMachine.ResultOf(i, command))}")];
-        var results = table.Execute(Make.Segment(1, 1, commands), _machine);
+        var results = table.Execute(formats.Segment(1, 1, commands), _machine);
         Assert.Equal(expected, Make.Hex(results));
         Assert.Equal(expected, Make.Hex(SegmentResults.TryRead(results.Client, 1, 256, results.Encoded)!));
-        Assert.Equal(expected[100..201], Make.Hex(table.Execute(Make.Segment(1, 101, 101), _machine)));
+        var part = isSigned ? Enumerable.Range(101, 101).Select(i => $"{i} NumberTaken ") : expected[100..201];
+        Assert.Equal(part, Make.Hex(table.Execute(formats.Segment(1, 101, 101), _machine)));
     }
 
-    [Fact]
-    public void Commands_sent_in_reverse_order_all_run()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Commands_sent_in_reverse_order_all_run(bool isSigned)
     {
-        var table = new ClientTable(new ProtocolLimits { ClientWindow = 1000 });
+        var formats = Formats.Of(isSigned);
+        var table = new ClientTable(formats.Limits with { ClientWindow = 1000 });
         for (var sequence = 1000; sequence >= 1; sequence--)
-            table.Execute(Make.Segment(1, sequence, 1), _machine);
+            table.Execute(formats.Segment(1, sequence, 1), _machine);
         Assert.Equal(1000, _machine.Applied.Count);
 
-        var all = Make.Hex(table.Execute(Make.Segment(1, 1, 1000), _machine));
-        Assert.Equal(Enumerable.Range(1, 1000).Select(i => $"{i} Executed {1000 - i:X16}"), all);
+        var all = Make.Hex(table.Execute(formats.Segment(1, 1, 1000), _machine));
+        Assert.Equal(Enumerable.Range(1, 1000).Select(i => isSigned ? $"{i} NumberTaken " : $"{i} Executed {1000 - i:X16}"), all);
         Assert.Equal(1000, _machine.Applied.Count);
     }
 
     [Fact]
     public void A_client_whose_first_command_comes_last_loses_nothing()
     {
-        var table = new ClientTable(new ProtocolLimits { ClientWindow = 1000 });
+        var table = new ClientTable(Formats.Default.Limits with { ClientWindow = 1000 });
         for (var sequence = 2; sequence <= 1000; sequence++)
             table.Execute(Make.Segment(1, sequence, 1), _machine);
         for (var sequence = 2; sequence <= 1000; sequence++)

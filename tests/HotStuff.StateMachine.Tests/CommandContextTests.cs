@@ -5,21 +5,25 @@ namespace HotStuff.StateMachine.Tests;
 
 public sealed class CommandContextTests
 {
-    [Fact]
-    public void Each_command_gets_its_position_its_client_and_its_block_time()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Each_command_gets_its_position_its_client_and_its_block_time(bool isSigned)
     {
+        var formats = Formats.Of(isSigned);
         var machine = new Listener();
-        var state = new ReplicatedState(machine, new());
+        var state = new ReplicatedState(machine, formats.Limits);
         var time = new DateTimeOffset(2030, 1, 2, 3, 4, 5, 678, TimeSpan.Zero);
         var certificate = Block.GenesisCertificate(Make.Chain);
-        CommandSegment[] segments = [Make.Segment(1, 1, 2), Make.Segment(2, 1, 1)];
+        CommandSegment[] segments = [formats.Segment(1, 1, 2), formats.Segment(2, 1, 1)];
 
-        state.Execute(Block.Create(
-            Make.Chain, Epoch.Genesis, new View(1), new Height(1), time, new ReplicaId(0), certificate, segments, []));
-        state.Execute(Make.Segment(1, 2, 2));
+        state.Execute(formats.CreateBlock(
+            Make.Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(0), certificate, segments, time: time));
+        state.Execute(formats.Segment(1, 2, 2));
 
+        DateTimeOffset? second = isSigned ? DateTimeOffset.UnixEpoch : null;
         Assert.Equal(
-            [(1L, 0, Make.Client(1), time), (1L, 1, Make.Client(1), time), (1L, 2, Make.Client(2), time), (2L, 1, Make.Client(1), null)],
+            [(1L, 0, Make.Client(1), time), (1L, 1, Make.Client(1), time), (1L, 2, Make.Client(2), time), (2L, 1, Make.Client(1), second)],
             machine.Told.Select(told => (told.Height.Number, told.Position, told.Client, told.Time)));
     }
 
@@ -37,7 +41,7 @@ public sealed class CommandContextTests
     [Fact]
     public void A_state_machine_without_any_Apply_says_so()
     {
-        var state = new ReplicatedState(new Deaf(), new());
+        var state = new ReplicatedState(new Deaf(), Formats.Default.Limits);
 
         Assert.Contains("Apply", Assert.Throws<NotSupportedException>(() => state.Execute(Make.Segment(1, 1, 1))).Message);
     }

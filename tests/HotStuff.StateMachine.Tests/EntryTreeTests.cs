@@ -61,10 +61,10 @@ public sealed class EntryTreeTests
     [Fact]
     public void The_tree_is_found_in_the_snapshot_of_the_whole_state()
     {
-        var state = new ReplicatedState(Store(10), new ProtocolLimits());
+        var state = new ReplicatedState(Store(10), Formats.Default.Limits);
         var snapshot = new ArrayBufferWriter<byte>();
         state.Snapshot(snapshot);
-        var start = ReplicatedState.FindMachine(Stream(snapshot.WrittenMemory, 0), default, _ => new ProtocolLimits());
+        var start = ReplicatedState.FindMachine(Stream(snapshot.WrittenMemory, 0), default, _ => Formats.Default.Limits);
 
         using var builder = new EntryTreeBuilder(new KeyValueStore(), Stream(snapshot.WrittenMemory, start), start);
         var tree = builder.Read(int.MaxValue)!;

@@ -12,15 +12,17 @@ public sealed class ExactlyOnceTests
     private static readonly Gen<(int Client, int Back, int Count, byte Size)[]> Segments =
         Gen.Select(Gen.Int[1, 3], Gen.Int[-4, 16], Gen.Int[1, 8], Gen.Byte).Array[1, 60];
 
-    [Fact]
-    public void The_table_matches_its_model_under_duplicates_reordering_and_overlap() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_table_matches_its_model_under_duplicates_reordering_and_overlap(bool isSigned) =>
         Segments.Sample(
             drawn =>
             {
                 var machine = new CountingMachine();
-                var table = new ClientTable(new ProtocolLimits { ClientWindow = Window });
-                var model = new Model();
-                foreach (var segment in Place(drawn))
+                var table = new ClientTable(Formats.Of(isSigned).Limits with { ClientWindow = Window });
+                var model = new Model(isSigned);
+                foreach (var segment in Place(Formats.Of(isSigned), drawn))
                     Assert.Equal(model.Execute(segment), Make.Hex(table.Execute(segment, machine)));
 
                 Assert.Equal(model.Runs, machine.Applied.Count);
@@ -34,7 +36,7 @@ public sealed class ExactlyOnceTests
             ahead =>
             {
                 var machine = new CountingMachine();
-                var table = new ClientTable(new ProtocolLimits { ClientWindow = Window });
+                var table = new ClientTable(Formats.Default.Limits with { ClientWindow = Window });
                 var done = new HashSet<long>();
                 var low = 0L;
                 foreach (var offset in ahead)
@@ -48,17 +50,19 @@ public sealed class ExactlyOnceTests
             },
             iter: 200);
 
-    [Fact]
-    public void A_replica_restored_from_a_snapshot_continues_like_the_others() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replica_restored_from_a_snapshot_continues_like_the_others(bool isSigned) =>
         Gen.Select(Segments, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
             (drawn, cut, sessions) =>
             {
                 // Small bounds, so that eviction and forgetting happen during the run.
-                var limits = new ProtocolLimits { ClientWindow = Window, MaxSessions = sessions, MaxBlockBytes = 1024, MaxCommandBytes = 16 };
+                var limits = Formats.Of(isSigned).Limits with { ClientWindow = Window, MaxSessions = sessions, MaxBlockBytes = 1024, MaxCommandBytes = 16 };
                 var steady = new ReplicatedState(new CountingMachine(), limits);
                 var restored = new ReplicatedState(new CountingMachine(), limits);
                 var i = 0;
-                foreach (var segment in Place(drawn))
+                foreach (var segment in Place(Formats.Of(isSigned), drawn))
                 {
                     if (i++ == cut)
                         restored.Restore(Make.Snapshot(steady.Snapshot), Make.Chain);
@@ -75,13 +79,15 @@ public sealed class ExactlyOnceTests
             },
             iter: 2_000);
 
-    [Fact]
-    public void Replaying_a_chain_gives_the_same_results_and_the_same_digest() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Replaying_a_chain_gives_the_same_results_and_the_same_digest(bool isSigned) =>
         Segments.Sample(
             drawn =>
             {
-                var limits = new ProtocolLimits { ClientWindow = Window, MaxSessions = 2 };
-                Block[] chain = [.. Place(drawn).Chunk(3).Select((segments, i) => Make.Block(i + 1, segments))];
+                var limits = Formats.Of(isSigned).Limits with { ClientWindow = Window, MaxSessions = 2 };
+                Block[] chain = [.. Place(Formats.Of(isSigned), drawn).Chunk(3).Select((segments, i) => Formats.Of(isSigned).Block(i + 1, segments))];
                 var first = new ReplicatedState(new CountingMachine(), limits);
                 var second = new ReplicatedState(new CountingMachine(), limits);
                 foreach (var block in chain)
@@ -90,20 +96,20 @@ public sealed class ExactlyOnceTests
             },
             iter: 500);
 
-    private static IEnumerable<CommandSegment> Place((int Client, int Back, int Count, byte Size)[] drawn)
+    private static IEnumerable<CommandSegment> Place(Formats formats, (int Client, int Back, int Count, byte Size)[] drawn)
     {
         var next = new long[4];
         foreach (var (client, back, count, size) in drawn)
         {
             var first = Math.Max(1, next[client] + 1 - back);
             next[client] = Math.Max(next[client], first + count - 1);
-            yield return Make.Segment(client, first, count, sequence => [(byte)(size + sequence), (byte)client]);
+            yield return formats.Segment(client, first, count, sequence => [(byte)(size + sequence), (byte)client]);
         }
     }
 
-    private sealed class Model
+    private sealed class Model(bool isSigned)
     {
-        private readonly Dictionary<(ClientId, long), byte[]> _done = [];
+        private readonly Dictionary<(ClientId, long), (byte[] Result, CommandSegment Batch)> _done = [];
 
         public long Runs { get; private set; }
 
@@ -111,24 +117,41 @@ public sealed class ExactlyOnceTests
         {
             var answers = new List<string>();
             var sequence = segment.FirstSequence;
+            var comparesBatches = isSigned && !RepeatsOneRun(segment);
             foreach (var command in segment)
-                answers.Add($"{sequence} {One(segment.Client, sequence++, command.Span)}");
+                answers.Add($"{sequence} {One(segment, sequence++, command.Span, comparesBatches)}");
             return answers;
         }
 
-        private string One(ClientId client, long sequence, ReadOnlySpan<byte> command)
+        // Whether exactly these numbers ran together. Their results name the commands that ran, so the client notices a difference.
+        private bool RepeatsOneRun(CommandSegment segment)
         {
+            return BatchAt(0) is { } batch && segment.FirstSequence > HighestOf(segment.Client) - Window
+                && BatchAt(-1) != batch && BatchAt(segment.Count) != batch && Enumerable.Range(0, segment.Count).All(i => BatchAt(i) == batch);
+
+            CommandSegment? BatchAt(int offset) => _done.GetValueOrDefault((segment.Client, segment.FirstSequence + offset)).Batch;
+        }
+
+        private long HighestOf(ClientId client) => _done.Keys.Where(key => key.Item1 == client).Select(key => key.Item2).DefaultIfEmpty().Max();
+
+        private string One(CommandSegment segment, long sequence, ReadOnlySpan<byte> command, bool comparesBatches)
+        {
+            var client = segment.Client;
             long low = 0;
             while (_done.ContainsKey((client, low + 1)))
                 low++;
-            var highest = _done.Keys.Where(key => key.Item1 == client).Select(key => key.Item2).DefaultIfEmpty().Max();
 
-            if (_done.TryGetValue((client, sequence), out var result))
-                return sequence <= highest - Window ? "ResultForgotten " : $"Executed {Convert.ToHexString(result)}";
+            if (_done.TryGetValue((client, sequence), out var ran))
+            {
+                return sequence <= HighestOf(client) - Window ? "ResultForgotten "
+                    : comparesBatches && ran.Batch.BodyDigest != segment.BodyDigest ? "NumberTaken "
+                    : $"Executed {Convert.ToHexString(ran.Result)}";
+            }
+
             if (sequence > low + Window)
                 return "OutsideWindow ";
-            result = CountingMachine.ResultOf(Runs++, command);
-            _done.Add((client, sequence), result);
+            var result = CountingMachine.ResultOf(Runs++, command);
+            _done.Add((client, sequence), (result, segment));
             return $"Executed {Convert.ToHexString(result)}";
         }
     }

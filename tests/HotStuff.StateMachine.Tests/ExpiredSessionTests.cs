@@ -6,7 +6,7 @@ namespace HotStuff.StateMachine.Tests;
 /// <summary>Where clients sign their commands, a session is either remembered or rejected, and never treated as new again.</summary>
 public sealed class ExpiredSessionTests
 {
-    private static readonly ProtocolLimits Limits = new() { ClientWindow = 4, MaxSessions = 3, SignedCommands = true };
+    private static readonly ProtocolLimits Limits = Formats.Default.Limits with { ClientWindow = 4, MaxSessions = 3 };
 
     private readonly CountingMachine _machine = new();
     private readonly ClientTable _table = new(Limits);
@@ -88,8 +88,8 @@ public sealed class ExpiredSessionTests
     [Fact]
     public void A_table_of_a_chain_whose_clients_do_not_sign_has_a_stable_encoding()
     {
-        var table = new ClientTable(new ProtocolLimits());
-        table.Execute(Make.Segment(1, 1, 1), _machine);
+        var table = new ClientTable(Formats.Unsigned.Limits);
+        table.Execute(Formats.Unsigned.Segment(1, 1, 1), _machine);
 
         Assert.Equal(
             "01" + "00000001" + "00000001" + "00000000000000000000000000000001" + "0000000000000001" + "0000000000000001"
@@ -100,18 +100,8 @@ public sealed class ExpiredSessionTests
     private static ClientId Client(int number, long birth = 0) => new(((UInt128)birth << 88) | (UInt128)number);
 
     private static CommandSegment Segment(ClientId client, long first, params string[] commands) =>
-        CommandSegment.Create(Make.Chain, new Session(client), first, new Height(100), [.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))]);
+        Formats.Default.CreateSegment(client, first, [.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))]);
 
     private List<CommandStatus> Run(ClientId client, long first, long height) =>
         Make.Statuses(_table.Execute(Segment(client, first, "a"), _machine, new Height(height)));
-
-    /// <summary>Execution does not check signatures: the voters have done so.</summary>
-    private sealed class Session(ClientId client) : IClientSigner
-    {
-        public ClientId Client => client;
-
-        public ReadOnlyMemory<byte> PublicKey => new byte[SegmentProof.KeySize];
-
-        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[SegmentProof.SignatureSize]);
-    }
 }

@@ -4,12 +4,20 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine.Tests;
 
 /// <summary>Hand-built snapshots that are well-formed, but describe states that no execution can reach.</summary>
-public sealed class ForgedTableTests
+public class ForgedTableTests
 {
-    private static readonly ProtocolLimits Limits = new() { ClientWindow = 64, MaxSessions = 8 };
-
     // All up to 3 have run, and 5.
     private static readonly byte[] Client = Session(1, low: 3, highest: 5, 0b10);
+
+    private protected virtual Formats Formats => Formats.Default;
+
+    private ProtocolLimits Limits => Formats.Limits with { ClientWindow = 64, MaxSessions = 8 };
+
+    /// <summary>The table's version and, where clients sign, the highest birth height of an evicted session.</summary>
+    private byte[] Header => Limits.SignedCommands ? [2, .. Int64(-1)] : [1];
+
+    /// <summary>Where clients sign, the height and the digest of the commands that ran.</summary>
+    private byte[] Receipt => Limits.SignedCommands ? [.. Int64(9), .. new byte[Digest.Size]] : [];
 
     private static byte[] Int32(int value)
     {
@@ -26,22 +34,22 @@ public sealed class ForgedTableTests
     }
 
     /// <summary>Version, and the last block executed.</summary>
-    private static byte[] Ninth => [2, .. Int32(Make.Block(9).Encoded.Length), .. Make.Block(9).Encoded.Span];
+    private byte[] Ninth => [2, .. Int32(Formats.Block(9).Encoded.Length), .. Formats.Block(9).Encoded.Span];
 
     private static byte[] Session(long client, long low, long highest, params byte[] bitmap) =>
         [.. Int64(0), .. Int64(client), .. Int64(low), .. Int64(highest), .. bitmap];
 
-    private static byte[] Kept(long client, long first, int count, params byte[] encoded) =>
-        [.. Int64(0), .. Int64(client), .. Int64(first), .. Int32(count), .. Int32(encoded.Length), .. encoded];
+    private byte[] Kept(long client, long first, int count, params byte[] encoded) =>
+        [.. Int64(0), .. Int64(client), .. Int64(first), .. Int32(count), .. Receipt, .. Int32(encoded.Length), .. encoded];
 
-    private static byte[] Snapshot(byte[][] sessions, params byte[][] kept) =>
+    private byte[] Snapshot(byte[][] sessions, params byte[][] kept) =>
     [
         .. Ninth,
-        1, .. Int32(sessions.Length), .. Int32(kept.Length), .. sessions.SelectMany(bytes => bytes), .. kept.SelectMany(bytes => bytes),
+        .. Header, .. Int32(sessions.Length), .. Int32(kept.Length), .. sessions.SelectMany(bytes => bytes), .. kept.SelectMany(bytes => bytes),
         1, 0, 0, 0, 0,
     ];
 
-    private static void Refused(byte[] snapshot) =>
+    private void Refused(byte[] snapshot) =>
         Assert.Throws<InvalidDataException>(() => new ReplicatedState(new KeyValueStore(), Limits).Restore(snapshot, Make.Chain));
 
     [Fact]
@@ -52,7 +60,7 @@ public sealed class ForgedTableTests
         state.Restore(snapshot, Make.Chain);
         Assert.Equal(snapshot, Make.Snapshot(state.Snapshot));
         Assert.Equal(new Height(9), state.Height);
-        Assert.Equal(["1 Executed 07", "2 ResultForgotten ", "3 Executed "], Make.Hex(state.Execute(Make.Segment(1, 1, 3))[0]));
+        Assert.Equal(["1 Executed 07", "2 ResultForgotten ", "3 Executed "], Make.Hex(state.Execute(Formats.Segment(1, 1, 3))[0]));
     }
 
     [Fact]
@@ -89,7 +97,7 @@ public sealed class ForgedTableTests
     [Fact]
     public void Counts_that_do_not_match_the_data_are_rejected()
     {
-        byte[] Claims(int sessions, int kept) => [.. Ninth, 1, .. Int32(sessions), .. Int32(kept), .. Client, 1, 0, 0, 0, 0];
+        byte[] Claims(int sessions, int kept) => [.. Ninth, .. Header, .. Int32(sessions), .. Int32(kept), .. Client, 1, 0, 0, 0, 0];
         new ReplicatedState(new KeyValueStore(), Limits).Restore(Claims(1, 0), Make.Chain);
         Refused(Claims(2, 0));
         Refused(Claims(9, 0));
@@ -98,4 +106,9 @@ public sealed class ForgedTableTests
         Refused(Claims(1, -1));
         Refused(Claims(1, int.MaxValue));
     }
+}
+
+public sealed class ForgedUnsignedTableTests : ForgedTableTests
+{
+    private protected override Formats Formats => Formats.Unsigned;
 }

@@ -9,7 +9,7 @@ public sealed class InspectionTests
 {
     private static readonly Paging All = new(Paging.MaxLimit);
 
-    private readonly ReplicatedState _state = new(new KeyValueStore(), new ProtocolLimits());
+    private readonly ReplicatedState _state = new(new KeyValueStore(), Formats.Default.Limits);
 
     [Fact]
     public void Keys_of_any_bytes_are_listed_in_pages_and_found_by_their_text()
@@ -55,7 +55,7 @@ public sealed class InspectionTests
     {
         var refused = Segment(1, 2, KeyValueCommand.Increment("k"u8, 1));
         _state.Execute(Segment(1, 1, KeyValueCommand.Put("k"u8, "text"u8)), refused, refused);
-        var restored = new ReplicatedState(new KeyValueStore(), new ProtocolLimits());
+        var restored = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);
         restored.Restore(Snapshot(_state.Snapshot), Chain);
         restored.Execute(refused, Segment(1, 3, [[99]]));
 
@@ -112,7 +112,7 @@ public sealed class InspectionTests
     [Fact]
     public void A_state_machine_without_tables_says_so_and_shows_its_commands_as_text()
     {
-        var inspector = new ReplicatedState(new Opaque(), new ProtocolLimits()).Inspector;
+        var inspector = new ReplicatedState(new Opaque(), Formats.Default.Limits).Inspector;
 
         Assert.StartsWith("Opaque has no tables", Assert.Throws<InspectionException>(inspector.Machine.Tables).Message, StringComparison.Ordinal);
         Assert.Equal(@"add\x01", (string?)inspector.Commands(Block(1, Segment(1, 1, [[.. "add"u8, 1]])), All).Items.Single()["command"]);

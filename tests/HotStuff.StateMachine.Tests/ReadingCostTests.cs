@@ -57,11 +57,11 @@ public sealed class ReadingCostTests
     public void Chains_whose_clients_do_not_sign_keep_the_same_results_as_data_format_1()
     {
         // The results that a replica of data format 1 remembers: as many as fit a block, in order, regardless of the results in between.
-        var limits = new ProtocolLimits { MaxBlockBytes = 100 * 1024 };
+        var limits = Formats.Unsigned.Limits with { MaxBlockBytes = 100 * 1024 };
         var random = new Random(1);
         var lengths = Enumerable.Range(0, 300).Select(_ => random.Next(20) == 0 ? random.Next(60_000) : random.Next(3_000)).ToArray();
         var state = new ReplicatedState(new Echo(lengths), limits);
-        var segment = Make.Segment(1, 1, lengths.Length);
+        var segment = Formats.Unsigned.Segment(1, 1, lengths.Length);
         state.Execute(segment);
 
         var used = 0;
@@ -77,7 +77,7 @@ public sealed class ReadingCostTests
 
     private static byte[] Key(int number) => System.Text.Encoding.ASCII.GetBytes($"{number:D5}");
 
-    private static ReplicatedState State(IStateMachine machine) => new(machine, new ProtocolLimits { SignedCommands = true });
+    private static ReplicatedState State(IStateMachine machine) => new(machine, Formats.Default.Limits);
 
     /// <summary>A store that records how many bytes its results would have taken.</summary>
     private sealed class Measured : IStateMachine

@@ -6,17 +6,19 @@ namespace HotStuff.StateMachine.Tests;
 
 public sealed class ReplicatedStateTests
 {
-    private static readonly ProtocolLimits Limits = new() { ClientWindow = 64, MaxSessions = 8 };
+    private static readonly ProtocolLimits Limits = LimitsOf(Formats.Default);
 
-    private static ReplicatedState NewState() => new(new KeyValueStore(), Limits);
+    private static ProtocolLimits LimitsOf(Formats formats) => formats.Limits with { ClientWindow = 64, MaxSessions = 8 };
 
-    private static ReplicatedState Busy()
+    private static ReplicatedState NewState(bool isSigned = true) => new(new KeyValueStore(), LimitsOf(Formats.Of(isSigned)));
+
+    private static ReplicatedState Busy(bool isSigned = true)
     {
-        var state = NewState();
+        var (state, formats) = (NewState(isSigned), Formats.Of(isSigned));
         state.Execute(
-            Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8), KeyValueCommand.Increment("a"u8, 4)),
-            Make.Segment(2, 3, KeyValueCommand.Put("b"u8, "2"u8)));
-        state.Execute(Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8)), Make.Segment(2, 1, KeyValueCommand.Get("a"u8)));
+            formats.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8), KeyValueCommand.Increment("a"u8, 4)),
+            formats.Segment(2, 3, KeyValueCommand.Put("b"u8, "2"u8)));
+        state.Execute(formats.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8)), formats.Segment(2, 1, KeyValueCommand.Get("a"u8)));
         return state;
     }
 
@@ -57,16 +59,16 @@ public sealed class ReplicatedStateTests
     public void An_epoch_change_with_more_commands_above_it_is_executed_as_an_ordinary_command()
     {
         var change = EpochChange.Create(new Epoch(1), KeyValueCommand.Put("a"u8, "x"u8));
-        var (state, first) = (NewState(), NewState());
+        var (state, first) = (NewState(isSigned: false), NewState(isSigned: false));
 
         Assert.Empty(state.Execute(change));
         Assert.Empty(state.Execute());
-        Assert.Equal(NewState().Digest(), state.Digest());
-        var results = state.Execute(Make.Segment(1, 1, KeyValueCommand.Get("a"u8)));
+        Assert.Equal(NewState(isSigned: false).Digest(), state.Digest());
+        var results = state.Execute(Formats.Unsigned.Segment(1, 1, KeyValueCommand.Get("a"u8)));
 
         // Execute the change like a binary that knows no epoch changes.
         first.Execute(
-            CommandSegment.Create(EpochChange.Client, 1, [KeyValueCommand.Put("a"u8, "x"u8)]), Make.Segment(1, 1, KeyValueCommand.Get("a"u8)));
+            CommandSegment.Create(EpochChange.Client, 1, [KeyValueCommand.Put("a"u8, "x"u8)]), Formats.Unsigned.Segment(1, 1, KeyValueCommand.Get("a"u8)));
         Assert.Equal(["1 Executed 0178"], Make.Hex(Assert.Single(results)));
         Assert.Equal(first.Digest(), state.Digest());
     }
@@ -176,11 +178,13 @@ public sealed class ReplicatedStateTests
             },
             iter: 200);
 
-    [Fact]
-    public void A_damaged_snapshot_is_rejected_or_restored_exactly_and_never_in_part()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_damaged_snapshot_is_rejected_or_restored_exactly_and_never_in_part(bool isSigned)
     {
         // Each state has one encoding: an accepted snapshot is written back byte for byte, and a rejected one changes nothing.
-        var good = Make.Snapshot(Busy().Snapshot);
+        var good = Make.Snapshot(Busy(isSigned).Snapshot);
         Gen.Select(Gen.Int[0, good.Length - 1], Gen.Byte, Gen.Int[-2, 2]).Sample(
             (position, value, grow) =>
             {
@@ -188,8 +192,8 @@ public sealed class ReplicatedStateTests
                 bytes[position] = value;
                 bytes = grow < 0 ? bytes[..^-grow] : [.. bytes, .. new byte[grow]];
 
-                var state = NewState();
-                state.Execute(Make.Segment(9, 1, KeyValueCommand.Put("k"u8, "v"u8)));
+                var state = NewState(isSigned);
+                state.Execute(Formats.Of(isSigned).Segment(9, 1, KeyValueCommand.Put("k"u8, "v"u8)));
                 var before = Make.Snapshot(state.Snapshot);
                 var accepted = true;
                 try
@@ -209,15 +213,18 @@ public sealed class ReplicatedStateTests
             iter: 5_000);
     }
 
-    [Fact]
-    public void Random_bytes_and_other_versions_are_no_snapshot()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Random_bytes_and_other_versions_are_no_snapshot(bool isSigned)
     {
-        var state = Busy();
+        var tableVersion = (byte)(isSigned ? 2 : 1);
+        var state = Busy(isSigned);
         var before = Make.Snapshot(state.Snapshot);
         Assert.Throws<InvalidDataException>(() => state.Restore([], Make.Chain));
         Assert.Throws<InvalidDataException>(() => state.Restore([3, .. before[1..]], Make.Chain));
         Gen.Byte.Array[0, 60].Sample(
-            bytes => Assert.Throws<InvalidDataException>(() => NewState().Restore([2, 0, 0, 0, 0, 1, .. bytes, 9], Make.Chain)),
+            bytes => Assert.Throws<InvalidDataException>(() => NewState(isSigned).Restore([2, 0, 0, 0, 0, tableVersion, .. bytes, 9], Make.Chain)),
             iter: 5_000);
         Assert.Equal(before, Make.Snapshot(state.Snapshot));
     }
@@ -241,7 +248,7 @@ public sealed class ReplicatedStateTests
     {
         const int Commands = 4_000;
         var store = new KeyValueStore();
-        var state = new ReplicatedState(store, new ProtocolLimits());
+        var state = new ReplicatedState(store, Formats.Default.Limits);
         var put = KeyValueCommand.Put("key"u8, "value"u8);
         var height = 3;
         // Once the store's change feed is full, the store reuses its memory.

@@ -13,10 +13,8 @@ public sealed class SeparateAuthoritiesTests
     private static readonly byte[] Put = KeyValueCommand.Put("a"u8, "1"u8);
 
     private readonly KeyValueStore _store = new();
-    private ProtocolLimits _limits = new()
+    private ProtocolLimits _limits = Formats.Default.Limits with
     {
-        SignedCommands = true,
-        TypedFormat = 2,
         MaxSessions = 20,
         MaxResultBytes = 1024 * 1024,
         Authorities = AuthoritiesOf(Alpha, Beta),
@@ -244,7 +242,7 @@ public sealed class SeparateAuthoritiesTests
     }
 
     private CommandSegment Batch(ClientId session, params ReadOnlyMemory<byte>[] commands) =>
-        CommandSegment.Create(session, _table.HighestOf(session) + 1, [.. commands]);
+        Formats.Default.CreateSegment(session, _table.HighestOf(session) + 1, [.. commands]);
 
     private string Send(ClientId session, byte[] command) => Execute(Batch(session, command))[0];
 

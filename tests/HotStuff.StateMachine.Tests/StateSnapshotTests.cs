@@ -64,7 +64,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void A_state_machine_that_only_writes_all_at_once_is_written_in_pieces_too()
     {
-        var state = new ReplicatedState(new CountingMachine(), new());
+        var state = new ReplicatedState(new CountingMachine(), Formats.Default.Limits);
         state.Execute(Make.Segment(1, 1, 3, s => [(byte)s, 7]));
         var whole = Make.Snapshot(state.Snapshot);
 
@@ -88,15 +88,15 @@ public sealed class StateSnapshotTests
     [Fact]
     public void A_state_is_restored_from_a_stream_with_short_reads()
     {
-        var state = new ReplicatedState(new KeyValueStore(), new());
+        var state = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);
         state.Execute(Make.Segment(1, 1, KeyValueCommand.Put([1], new byte[60_000]), KeyValueCommand.Put([2], [])));
         var whole = Make.Snapshot(state.Snapshot);
 
-        var copy = new ReplicatedState(new KeyValueStore(), new());
+        var copy = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);
         copy.Restore(new Trickle(whole), Make.Chain);
 
         Assert.Equal(whole, Make.Snapshot(copy.Snapshot));
-        Assert.Equal(state.Last?.Id, ReplicatedState.LastBlockOf(new Trickle(whole), new(), Make.Chain)?.Id);
+        Assert.Equal(state.Last?.Id, ReplicatedState.LastBlockOf(new Trickle(whole), Formats.Default.Limits, Make.Chain)?.Id);
         foreach (var length in (int[])[0, 3, 100, 1_000, whole.Length - 1])
             Assert.Throws<InvalidDataException>(() => copy.Restore(new Trickle(whole[..length]), Make.Chain));
         Assert.Equal(whole, Make.Snapshot(copy.Snapshot));

@@ -56,18 +56,26 @@ internal static class Make
     public static ClientId Client(int number) => new((UInt128)number);
 
     public static CommandSegment Segment(int client, long first, int count, Func<long, byte[]>? command = null) =>
-        CommandSegment.Create(
+        Formats.Default.Segment(client, first, count, command);
+
+    public static CommandSegment Segment(this Formats formats, int client, long first, int count, Func<long, byte[]>? command = null) =>
+        formats.CreateSegment(
             Client(client), first, [.. Enumerable.Range(0, count).Select(i => (ReadOnlyMemory<byte>)(command?.Invoke(first + i) ?? []))]);
 
     public static CommandSegment Segment(int client, long first, params byte[][] commands) =>
-        Segment(client, first, commands.Length, s => commands[s - first]);
+        Formats.Default.Segment(client, first, commands);
 
-    public static Block Block(long height, params CommandSegment[] segments) =>
-        Consensus.Block.Create(
+    public static CommandSegment Segment(this Formats formats, int client, long first, params byte[][] commands) =>
+        formats.Segment(client, first, commands.Length, s => commands[s - first]);
+
+    public static Block Block(long height, params CommandSegment[] segments) => Formats.Default.Block(height, segments);
+
+    public static Block Block(this Formats formats, long height, params CommandSegment[] segments) =>
+        formats.CreateBlock(
             Chain, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(0), Consensus.Block.GenesisCertificate(Chain), segments);
 
     public static IReadOnlyList<SegmentResults> Execute(this ReplicatedState state, params CommandSegment[] segments) =>
-        state.Execute(Block(state.Height.Number + 1, segments));
+        state.Execute(new Formats(state.Limits).Block(state.Height.Number + 1, segments));
 
     public static byte[] Snapshot(Action<IBufferWriter<byte>> snapshot)
     {
