@@ -4,14 +4,17 @@ namespace HotStuff.Consensus.Tests;
 
 public class BlockTests
 {
-    private static readonly ChainId Chain = new(Digest.Of("a chain"u8));
-    private static readonly ProtocolLimits Limits = new();
+    private protected static readonly ChainId Chain = new(Digest.Of("a chain"u8));
 
-    private static readonly Gen<CommandSegment> GenSegment =
+    private protected virtual Formats Formats => Formats.Default;
+
+    private ProtocolLimits Limits => Formats.Limits;
+
+    private Gen<CommandSegment> GenSegment =>
         Gen.Select(Gen.Int[1, 5], Gen.Long[1, 1_000_000], Gen.Byte.Array[0, 40].List[1, 5], (client, first, commands) =>
-            CommandSegment.Create(new ClientId((UInt128)client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]));
+            Formats.CreateSegment(new ClientId((UInt128)client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]));
 
-    private static readonly Gen<Block> GenBlock =
+    private Gen<Block> GenBlock =>
         Gen.Select(
             Gen.Long[1, 1L << 40],
             Gen.Long[1, 1L << 40],
@@ -22,7 +25,7 @@ public class BlockTests
             {
                 var statement = new VoteStatement(Epoch.Genesis, new View(view - 1), new BlockId(Digest.Of(signature)), Phase.Generic);
                 var justify = new QuorumCertificate(statement, new Signature(signature));
-                return Block.Create(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId(proposer), justify, segments);
+                return Formats.CreateBlock(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId(proposer), justify, segments);
             });
 
     [Fact]
@@ -64,16 +67,17 @@ public class BlockTests
         Gen.Byte.Array[0, 400].Sample(bytes =>
         {
             if (bytes.Length > 0)
-                bytes[0] = 1;
+                bytes[0] = Limits.Format.BlockVersion;
             Assert.Null(Block.TryDecode(Chain, Limits, bytes));
         });
 
     [Fact]
     public void A_block_larger_than_the_limits_is_refused()
     {
-        var block = Block.Create(
-            Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), [Scenario.Commands(client: 1, first: 1, count: 100)]);
-        var payload = block.Segments.Sum(segment => segment.Encoded.Length);
+        var segment = Formats.CreateSegment(new ClientId(1), 1, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[2], 100)]);
+        var block = Formats.CreateBlock(
+            Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), [segment]);
+        var payload = segment.Encoded.Length;
 
         Assert.NotNull(Block.TryDecode(Chain, Limits with { MaxBlockBytes = payload, MaxBlockCommands = 100 }, block.Encoded));
         Assert.Null(Block.TryDecode(Chain, Limits with { MaxBlockBytes = payload - 1 }, block.Encoded));
@@ -85,11 +89,21 @@ public class BlockTests
     public void The_same_block_on_another_chain_has_another_id()
     {
         var other = new ChainId(Digest.Of("another chain"u8));
-        var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), []);
+        var block = Formats.CreateBlock(Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), []);
 
         Assert.NotEqual(block.Id, Block.TryDecode(other, Limits, block.Encoded)!.Id);
         Assert.NotEqual(Block.Genesis(Chain).Id, Block.Genesis(other).Id);
     }
+}
+
+public sealed class BlockOfVersion2Tests : BlockTests
+{
+    private protected override Formats Formats { get; } = new(Formats.Default.Limits with { BatchDigests = false });
+}
+
+public sealed class BlockOfVersion1Tests : BlockTests
+{
+    private protected override Formats Formats => Formats.Unsigned;
 
     /// <summary>The digests were computed independently of this code, from the encoding that <see cref="Block"/> documents.</summary>
     [Fact]

@@ -1,11 +1,8 @@
-using static HotStuff.Consensus.Tests.Scenario;
-
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>The timestamp of a block, on which all replicas agree.</summary>
 public class BlockTimeTests
 {
-    private static readonly ReplicaOptions Options = new() { Limits = new ProtocolLimits { SignedCommands = true } };
     private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
 
     private readonly Inputs _inputs = new();
@@ -22,7 +19,7 @@ public class BlockTimeTests
     [Fact]
     public void No_replica_votes_for_a_block_far_ahead_of_its_own_clock()
     {
-        var limit = Noon + Options.ClockTolerance;
+        var limit = Noon + DefaultOptions.ClockTolerance;
         Assert.Single(Receive(Timed(_inputs.Genesis, 1, limit)).Votes());
         Assert.Single(Receive(Timed(_inputs.Genesis, 1, Noon.AddYears(-1))).Votes());
 
@@ -43,14 +40,14 @@ public class BlockTimeTests
     public void In_typed_format_2_commands_get_no_vote_if_their_block_is_older_than_the_tolerance_and_two_longest_views(
         int format, int maxTimeoutSeconds, int ageMs, bool getsVote)
     {
-        var options = new ReplicaOptions
+        var options = DefaultOptions with
         {
-            Limits = Options.Limits with { TypedFormat = format },
+            Limits = DefaultOptions.Limits with { TypedFormat = format },
             Pacemaker = new PacemakerSettings { MaxTimeout = TimeSpan.FromSeconds(maxTimeoutSeconds) },
         };
         var time = Noon.AddMilliseconds(-ageMs);
 
-        var effects = Receive(options, Timed(_inputs.Genesis, 1, time, Commands(client: 1, first: 1)));
+        var effects = Receive(options, Timed(_inputs.Genesis, 1, time, SignedCommands(client: 1, first: 1)));
 
         Assert.Equal(getsVote, effects.Votes().Any());
         Assert.Equal(!getsVote, effects.Refusals().Contains(Refusal.FromThePast));
@@ -83,14 +80,15 @@ public class BlockTimeTests
     [Fact]
     public void A_block_is_decoded_only_on_chains_that_allow_its_version()
     {
-        var (timed, untimed) = (Timed(_inputs.Genesis, 1, Noon.AddMicroseconds(1_500)), _inputs.Child(_inputs.Genesis, 1));
-        var (chain, released) = (_inputs.Committee.Chain, new ProtocolLimits());
+        var timed = Timed(_inputs.Genesis, 1, Noon.AddMicroseconds(1_500));
+        var (chain, released) = (_inputs.Committee.Chain, Formats.Unsigned.Limits);
+        var untimed = Formats.Unsigned.CreateBlock(chain, timed.Epoch, timed.View, timed.Height, timed.Proposer, timed.Justify, []);
 
-        var read = Block.TryDecode(chain, Options.Limits, timed.Encoded)!;
+        var read = Block.TryDecode(chain, DefaultOptions.Limits, timed.Encoded)!;
 
         Assert.Equal((timed.Id, Noon.AddMilliseconds(1), read.Time), (read.Id, timed.Time, timed.Time));
         Assert.Null(Block.TryDecode(chain, released, timed.Encoded));
-        Assert.Null(Block.TryDecode(chain, Options.Limits, untimed.Encoded));
+        Assert.Null(Block.TryDecode(chain, DefaultOptions.Limits, untimed.Encoded));
         Assert.Null(Block.TryDecode(chain, released, untimed.Encoded)!.Time);
     }
 
@@ -103,22 +101,21 @@ public class BlockTimeTests
         var bytes = Timed(_inputs.Genesis, 1, Noon).Encoded.ToArray();
         System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1 + 8 + 8 + 8), milliseconds);
 
-        Assert.Null(Block.TryDecode(_inputs.Committee.Chain, Options.Limits, bytes));
+        Assert.Null(Block.TryDecode(_inputs.Committee.Chain, DefaultOptions.Limits, bytes));
     }
 
-    private Block Timed(Block parent, long view, DateTimeOffset time, params CommandSegment[] segments) => Block.Create(
+    private Block Timed(Block parent, long view, DateTimeOffset time, params CommandSegment[] segments) => Formats.Default.CreateBlock(
         _inputs.Committee.Chain,
         _inputs.Committee.Epoch,
         new View(view),
         parent.Height.Next,
-        time,
         _inputs.Leaders.LeaderOf(new View(view)),
         _inputs.Certify(parent),
         [.. segments],
-        []);
+        time: time);
 
     /// <summary>The effects of the last of some proposals that replica 0 receives at noon.</summary>
-    private System.Collections.Immutable.ImmutableArray<Effect> Receive(params Block[] blocks) => Receive(Options, blocks);
+    private System.Collections.Immutable.ImmutableArray<Effect> Receive(params Block[] blocks) => Receive(DefaultOptions, blocks);
 
     private System.Collections.Immutable.ImmutableArray<Effect> Receive(ReplicaOptions options, params Block[] blocks)
     {
@@ -132,9 +129,9 @@ public class BlockTimeTests
     /// <summary>The timestamp of the block that replica 2, the leader of view 2, proposes on this parent.</summary>
     private DateTimeOffset? ProposedAfter(Block parent, DateTimeOffset clock)
     {
-        var leader = _inputs.Started(2, Options);
+        var leader = _inputs.Started(2, DefaultOptions);
         leader.Happens(_inputs.Received(_inputs.Propose(parent)), clock);
-        leader.Happens(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: false), clock);
+        leader.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false), clock);
         var effects = leader.Happens(_inputs.Formed(_inputs.Certify(parent)), clock);
         return Assert.Single(effects.Sent<Proposal>()).Block.Time;
     }

@@ -22,7 +22,7 @@ public class BlockTreeTests
         Assert.False(BlockTree.Fits(Make(height: 2, view: 5, _inputs.Certify(qc.Statement with { View = new View(4) })), parent));
 
         Block Make(long height, long view, QuorumCertificate justify) =>
-            Block.Create(_inputs.Committee.Chain, Epoch.Genesis, new View(view), new Height(height), default, justify, []);
+            Formats.Default.CreateBlock(_inputs.Committee.Chain, Epoch.Genesis, new View(view), new Height(height), default, justify, []);
     }
 
     [Fact]

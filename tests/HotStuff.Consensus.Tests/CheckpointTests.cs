@@ -25,9 +25,9 @@ public sealed class CheckpointTests
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6);
         var replica = _inputs.Started(0);
-        var commands = Scenario.Commands(client: 7, first: 1);
+        var commands = SignedCommands(client: 7, first: 1);
         replica.Advance(new ReplicaEvent.CommandsArrived([commands], PassedOn: false));
-        replica.Advance(new ReplicaEvent.CommandsArrived([Scenario.Commands(client: 8, first: 1)], PassedOn: true));
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], PassedOn: true));
         var restarted = replica.Advance(Checkpoint(chain[5]));
         Assert.Equal([commands.Key], Assert.Single(restarted.OfType<Effect.RefuseCommands>()).Segments.Select(segment => segment.Key));
         Assert.Equal(0, replica.Status.PendingCommands);
@@ -37,7 +37,7 @@ public sealed class CheckpointTests
     public void Forwarded_commands_that_nobody_orders_are_forgotten_after_two_timeouts()
     {
         var replica = _inputs.Started(0);
-        replica.Advance(new ReplicaEvent.CommandsArrived([Scenario.Commands(client: 8, first: 1)], PassedOn: true));
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], PassedOn: true));
         var tick = new ReplicaEvent.TimerFired(new TimerKey(TimerKind.PassOn, Epoch.Genesis, replica.Status.View));
         for (var i = 0; i < 8; i++)
             replica.Advance(tick);

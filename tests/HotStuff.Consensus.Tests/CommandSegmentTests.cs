@@ -8,11 +8,13 @@ public class CommandSegmentTests
 
     private static readonly Gen<List<byte[]>> GenCommands = Gen.Byte.Array[0, MaxCommandBytes].List[1, 20];
 
-    [Fact]
-    public void A_segment_that_is_read_again_has_the_same_commands_with_consecutive_sequence_numbers() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_segment_that_is_read_again_has_the_same_commands_with_consecutive_sequence_numbers(bool isSigned) =>
         Gen.Select(Gen.ULong, Gen.Long[1, CommandSegment.MaxSequence], GenCommands).Sample((client, first, commands) =>
         {
-            var created = Create(client, first, commands);
+            var created = Create(Formats.Of(isSigned), client, first, commands);
             ReadOnlyMemory<byte> bytes = (byte[])[.. created.Encoded.Span, 7, 7, 7];
             var read = CommandSegment.TryRead(ref bytes, MaxCommandBytes)!;
 
@@ -29,11 +31,13 @@ public class CommandSegmentTests
             Assert.Equal(commands.Count, i);
         });
 
-    [Fact]
-    public void Consecutive_segments_are_decoded_exactly() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Consecutive_segments_are_decoded_exactly(bool isSigned) =>
         GenCommands.List[0, 5].Sample(rows =>
         {
-            var segments = rows.Select((commands, i) => Create(1, 1 + (100 * i), commands)).ToList();
+            var segments = rows.Select((commands, i) => Create(Formats.Of(isSigned), 1, 1 + (100 * i), commands)).ToList();
             byte[] payload = [.. segments.SelectMany(segment => segment.Encoded.ToArray())];
             var count = rows.Sum(commands => commands.Count);
 
@@ -49,10 +53,10 @@ public class CommandSegmentTests
         });
 
     [Fact]
-    public void Arbitrary_bytes_never_throw_and_an_accepted_segment_round_trips() =>
+    public void Arbitrary_bytes_never_throw_and_an_accepted_unsigned_segment_round_trips() =>
         Gen.Select(GenCommands, Gen.Int[0, 60], Gen.Byte.Array[1, 12]).Sample((commands, at, noise) =>
         {
-            var bytes = Create(1, 1, commands).Encoded.ToArray();
+            var bytes = Create(Formats.Unsigned, 1, 1, commands).Encoded.ToArray();
             noise.AsSpan(0, Math.Min(noise.Length, Math.Max(0, bytes.Length - at))).CopyTo(bytes.AsSpan(Math.Min(at, bytes.Length)));
             ReadOnlyMemory<byte> rest = bytes;
             if (CommandSegment.TryRead(ref rest, MaxCommandBytes) is not { } segment)
@@ -85,10 +89,12 @@ public class CommandSegmentTests
         Assert.Equal(bytes.Length, rest.Length);
     }
 
-    [Fact]
-    public void A_command_longer_than_allowed_is_refused()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_command_longer_than_allowed_is_refused(bool isSigned)
     {
-        ReadOnlyMemory<byte> bytes = Create(1, 1, [new byte[MaxCommandBytes + 1]]).Encoded;
+        ReadOnlyMemory<byte> bytes = Create(Formats.Of(isSigned), 1, 1, [new byte[MaxCommandBytes + 1]]).Encoded;
 
         Assert.Null(CommandSegment.TryRead(ref bytes, MaxCommandBytes));
         Assert.NotNull(CommandSegment.TryRead(ref bytes, MaxCommandBytes + 1));
@@ -135,6 +141,6 @@ public class CommandSegmentTests
         Assert.False(Varint.TryRead(ref rest, out _));
     }
 
-    private static CommandSegment Create(ulong client, long first, IEnumerable<byte[]> commands) =>
-        CommandSegment.Create(new ClientId(client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
+    private static CommandSegment Create(Formats formats, ulong client, long first, IEnumerable<byte[]> commands) =>
+        formats.CreateSegment(new ClientId(client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
 }

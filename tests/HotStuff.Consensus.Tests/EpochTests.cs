@@ -1,5 +1,4 @@
 using HotStuff.Simulation;
-using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
@@ -17,7 +16,8 @@ public sealed class EpochTests
     {
         var chain = Committee.Chain;
         var time = DateTimeOffset.UnixEpoch.AddYears(60);
-        var closing = Block.Create(chain, Epoch.Genesis, new View(7), new Height(5), time, Self, Block.GenesisCertificate(chain), [Change(1)], []);
+        var closing = Formats.Default.CreateBlock(
+            chain, Epoch.Genesis, new View(7), new Height(5), Self, Block.GenesisCertificate(chain), [Change(1)], time: time);
 
         var opening = Block.Opening(chain, closing);
 
@@ -30,7 +30,7 @@ public sealed class EpochTests
     [Fact]
     public void A_change_is_alone_in_its_block()
     {
-        var command = Commands(client: 1, first: 1);
+        var command = SignedCommands(client: 1, first: 1);
 
         Assert.NotNull(EpochChange.In(BlockOf(Change(1))));
         Assert.Null(EpochChange.In(BlockOf(command)));
@@ -73,8 +73,8 @@ public sealed class EpochTests
         var succession = new Succession(Self);
         succession.Note(End);
 
-        Assert.Equal(new EpochEnd(Self, End), succession.AnswerTo([Commands(client: 1, first: 1), Change(2)]));
-        Assert.Null(succession.AnswerTo([Commands(client: 1, first: 1), Change(3)]));
+        Assert.Equal(new EpochEnd(Self, End), succession.AnswerTo([SignedCommands(client: 1, first: 1), Change(2)]));
+        Assert.Null(succession.AnswerTo([SignedCommands(client: 1, first: 1), Change(3)]));
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class EpochTests
     [Fact]
     public void Commands_above_the_closing_block_get_no_vote()
     {
-        var cluster = new SimulatedCluster(4) { Inquires = false };
+        var cluster = new SimulatedCluster(4, DefaultOptions) { Inquires = false };
         var committee = cluster.Keys.Committee;
         cluster.Start();
         var change = ModelEpochs.Create(committee, [.. committee.Members], "chained");
@@ -103,7 +103,7 @@ public sealed class EpochTests
         cluster.Watch += envelope => votes.AddRange(envelope.Message is Vote vote ? [vote.Statement] : []);
         cluster.Deliver = envelope => envelope.ToNode == 0 && envelope.Message is Proposal;
         var closing = Propose(cluster, new View(1), Block.Genesis(committee.Chain), Block.GenesisCertificate(committee.Chain), change);
-        var above = Propose(cluster, new View(2), closing, Certify(cluster, closing), Commands(client: 1, first: 1));
+        var above = Propose(cluster, new View(2), closing, Certify(cluster, closing), SignedCommands(client: 1, first: 1));
         var empty = Propose(cluster, new View(2), closing, Certify(cluster, closing));
 
         Assert.Contains(votes, vote => vote.Block == closing.Id);
@@ -119,7 +119,7 @@ public sealed class EpochTests
     [Fact]
     public void A_replica_that_committed_a_change_follows_a_quorum_that_continues_above_it()
     {
-        var cluster = new SimulatedCluster(4) { Inquires = false, Deliver = _ => false };
+        var cluster = new SimulatedCluster(4, DefaultOptions with { Limits = Formats.Unsigned.Limits }) { Inquires = false, Deliver = _ => false };
         var committee = cluster.Keys.Committee;
         cluster.Start();
         var replica = cluster.Replicas[0];
@@ -131,11 +131,11 @@ public sealed class EpochTests
         Fetch();
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
-        Fetch(Commands(client: 1, first: 1));
+        Fetch(Scenario.Commands(client: 1, first: 1));
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
         Fetch();
-        Fetch(Commands(client: 1, first: 2));
+        Fetch(Scenario.Commands(client: 1, first: 2));
 
         Assert.Equal(new Height(5), replica.Status.Committed);
         Assert.Equal(0, replica.Refusals.GetValueOrDefault(Refusal.EpochClosed));
@@ -143,7 +143,7 @@ public sealed class EpochTests
         void Fetch(params CommandSegment[] segments)
         {
             var view = tip.View.Next;
-            tip = Block.Create(
+            tip = Formats.Unsigned.CreateBlock(
                 committee.Chain, Epoch.Genesis, view, tip.Height.Next, new RoundRobin(committee).LeaderOf(view), justify, segments);
             justify = Certify(cluster, tip);
             replica.Advance(new ReplicaEvent.BlocksFetched(Crypto.MessageVerifier.VerifyChain(tip.Id, [tip])!.Value));
@@ -153,7 +153,7 @@ public sealed class EpochTests
     private static CommandSegment Change(int epoch) => EpochChange.Create(new Epoch(epoch), new byte[] { 1 });
 
     private static Block BlockOf(params CommandSegment[] segments) =>
-        Block.Create(default, Epoch.Genesis, new View(1), new Height(1), Self, Block.GenesisCertificate(default), segments);
+        Formats.Default.CreateBlock(default, Epoch.Genesis, new View(1), new Height(1), Self, Block.GenesisCertificate(default), segments);
 
     private static Complaint Complaint(int from, int epoch) => new(
         new ComplaintStatement(new Epoch(epoch), new View(1)),
@@ -174,7 +174,8 @@ public sealed class EpochTests
     {
         var committee = cluster.Keys.Committee;
         var leader = new RoundRobin(committee).LeaderOf(view);
-        var block = Block.Create(committee.Chain, Epoch.Genesis, view, parent.Height.Next, leader, justify, segments);
+        var block = Formats.Default.CreateBlock(
+            committee.Chain, Epoch.Genesis, view, parent.Height.Next, leader, justify, segments, time: SimulatedReplica.FirstDay);
         var signature = cluster.Keys.Signers[leader.Index].Sign(SignedBytes.Proposal(committee.Chain, Epoch.Genesis, view, block.Id));
         cluster.Send(leader, Self, new Proposal(block, null, signature));
         cluster.Run(TimeSpan.FromMilliseconds(5));

@@ -1,5 +1,3 @@
-using static HotStuff.Consensus.Tests.Scenario;
-
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>Hostile messages with valid signatures and certificates, from a Byzantine replica to replica 3 of four.</summary>
@@ -40,7 +38,7 @@ public class HostileInputTests
     public void A_leader_persists_block_proposal_and_vote_before_it_proposes()
     {
         var leader = _inputs.Started(1);
-        var effects = leader.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: false));
+        var effects = leader.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false));
 
         var persist = Assert.Single(effects.OfType<Effect.Persist>());
         var broadcast = Assert.Single(effects.OfType<Effect.Broadcast>());
@@ -55,7 +53,7 @@ public class HostileInputTests
     [Fact]
     public void A_complaint_is_persisted_before_it_is_sent()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
         var effects = _replica.Advance(Fired(TimerKind.View, 1));
 
         var persist = Assert.Single(effects.OfType<Effect.Persist>());
@@ -157,7 +155,7 @@ public class HostileInputTests
     {
         var parent = _inputs.Child(_inputs.Genesis, view: 1);
         _replica.Take(_inputs, _inputs.Propose(parent));
-        var tooHigh = Block.Create(
+        var tooHigh = Formats.Default.CreateBlock(
             _inputs.Committee.Chain, Epoch.Genesis, new View(2), new Height(3), new ReplicaId(2), _inputs.Certify(parent), []);
         var effects = _replica.Take(_inputs, _inputs.Propose(tooHigh));
 
@@ -196,7 +194,7 @@ public class HostileInputTests
     [Fact]
     public void A_proposal_of_a_view_that_this_replica_gave_up_is_not_voted_for()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
         _replica.Advance(Fired(TimerKind.View, 1));
         var block = _inputs.Child(_inputs.Genesis, view: 1, first: 1);
         var effects = _replica.Take(_inputs, _inputs.Propose(block));
@@ -333,7 +331,7 @@ public class HostileInputTests
     [Fact]
     public void Stale_timers_do_nothing()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
         _replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.GenesisQc, _inputs.GiveUp(1)));
 
         Assert.Empty(_replica.Advance(Fired(TimerKind.View, 1)));
@@ -361,11 +359,11 @@ public class HostileInputTests
     [Fact]
     public void Commands_that_no_block_can_hold_or_for_which_there_is_no_capacity_are_refused_to_their_clients_only()
     {
-        var limits = new ProtocolLimits { MaxBlockCommands = 2 };
-        var replica = _inputs.Started(3, new ReplicaOptions { Limits = limits, MempoolCommands = 2 });
-        var (tooLong, fits, over) = (Commands(client: 1, first: 1, count: 3), Commands(client: 1, first: 4, count: 2), Commands(client: 1, first: 6));
+        var limits = Formats.Default.Limits with { MaxBlockCommands = 2 };
+        var replica = _inputs.Started(3, DefaultOptions with { Limits = limits, MempoolCommands = 2 });
+        var (tooLong, fits, over) = (SignedCommands(client: 1, first: 1, count: 3), SignedCommands(client: 1, first: 4, count: 2), SignedCommands(client: 1, first: 6));
         var own = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, fits, over], PassedOn: false));
-        var beyond = Commands(client: 2, first: 1, count: 2);
+        var beyond = SignedCommands(client: 2, first: 1, count: 2);
         var passed = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, over, beyond], PassedOn: true));
 
         Assert.Equal((CommandSegment[])[tooLong, over], Assert.Single(own.OfType<Effect.RefuseCommands>()).Segments);
@@ -378,9 +376,9 @@ public class HostileInputTests
     [Fact]
     public void A_command_that_is_longer_than_the_epoch_allows_is_refused_to_its_client_and_never_proposed()
     {
-        var replica = _inputs.Started(3, new ReplicaOptions { Limits = new ProtocolLimits { MaxCommandBytes = 10 } });
-        var fits = CommandSegment.Create(new ClientId(1), 1, [new byte[10], new byte[10]]);
-        var tooLong = CommandSegment.Create(new ClientId(1), 3, [new byte[11]]);
+        var replica = _inputs.Started(3, DefaultOptions with { Limits = Formats.Default.Limits with { MaxCommandBytes = 10 } });
+        var fits = Formats.Default.CreateSegment(new ClientId(1), 1, [new byte[10], new byte[10]]);
+        var tooLong = Formats.Default.CreateSegment(new ClientId(1), 3, [new byte[11]]);
 
         var effects = replica.Advance(new ReplicaEvent.CommandsArrived([fits, tooLong], PassedOn: false));
 
@@ -391,9 +389,9 @@ public class HostileInputTests
     [Fact]
     public void Own_commands_that_a_block_leaves_behind_are_passed_on_to_the_next_leader_before_the_vote()
     {
-        var late = Commands(client: 2, first: 1);
+        var late = SignedCommands(client: 2, first: 1);
         _replica.Advance(new ReplicaEvent.CommandsArrived([late], PassedOn: false));
-        _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 3, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 3, first: 1)], PassedOn: true));
         var effects = _replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1)));
 
         var passOn = Assert.Single(effects.OfType<Effect.PassOn>());
@@ -406,19 +404,19 @@ public class HostileInputTests
     public void Commands_that_a_block_contains_or_had_no_room_for_are_not_passed_on_again()
     {
         var block = _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1));
-        _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: false));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false));
         Assert.Empty(_replica.Take(_inputs, block).OfType<Effect.PassOn>());
 
-        var small = _inputs.Started(3, new ReplicaOptions { BatchCommands = 1 });
-        small.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1), Commands(client: 2, first: 1)], PassedOn: false));
+        var small = _inputs.Started(3, DefaultOptions with { BatchCommands = 1 });
+        small.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1), SignedCommands(client: 2, first: 1)], PassedOn: false));
         Assert.Empty(small.Take(_inputs, block).OfType<Effect.PassOn>());
     }
 
     [Fact]
     public void A_full_block_without_own_commands_makes_a_replica_forward_its_oldest_ones_to_the_next_leader()
     {
-        var (oldest, other) = (Commands(client: 2, first: 1), Commands(client: 3, first: 1));
-        var small = _inputs.Started(3, new ReplicaOptions { BatchCommands = 1 });
+        var (oldest, other) = (SignedCommands(client: 2, first: 1), SignedCommands(client: 3, first: 1));
+        var small = _inputs.Started(3, DefaultOptions with { BatchCommands = 1 });
         small.Advance(new ReplicaEvent.CommandsArrived([oldest, other], PassedOn: false));
 
         var full = _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1));
@@ -431,7 +429,7 @@ public class HostileInputTests
     [Fact]
     public void A_replica_that_alone_knows_of_forwarded_commands_tells_the_leader_before_it_gives_up_the_view()
     {
-        var forwarded = Commands(client: 2, first: 1);
+        var forwarded = SignedCommands(client: 2, first: 1);
         var effects = _replica.Advance(new ReplicaEvent.CommandsArrived([forwarded], PassedOn: true) { ForwardedBy = new ReplicaId(0) });
         Assert.Empty(effects.OfType<Effect.PassOn>());
         var timer = effects.OfType<Effect.StartTimer>().Single(start => start.Timer.Kind == TimerKind.PassOn);
@@ -446,7 +444,7 @@ public class HostileInputTests
     [Fact]
     public void A_replica_far_behind_takes_in_a_long_chain_without_a_commit_although_it_keeps_few_blocks()
     {
-        var replica = _inputs.Started(3, new ReplicaOptions { UncommittedBlocks = 10 });
+        var replica = _inputs.Started(3, DefaultOptions with { UncommittedBlocks = 10 });
         // Every other view timed out: nothing commits before the last three.
         var chain = _inputs.Chain(_inputs.Genesis, [.. Enumerable.Range(1, 50).Select(i => 2L * i), 101, 102]);
         replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.Certify(chain[^1]), null));
@@ -460,7 +458,7 @@ public class HostileInputTests
     [Fact]
     public void Blocks_of_leaders_that_keep_forking_are_kept_in_bounded_number()
     {
-        var options = new ReplicaOptions { UncommittedBlocks = 20 };
+        var options = DefaultOptions with { UncommittedBlocks = 20 };
         var replica = _inputs.Started(3, options);
         for (var view = 2; view <= 200; view++)
         {

@@ -14,7 +14,7 @@ internal sealed class Inputs
 
     public Inputs(int size = 4)
     {
-        Keys = SimulatedKeys.Model(size);
+        Keys = SimulatedKeys.Model(size, signedCommands: true);
         _verifier = Keys.CreateVerifier();
         Genesis = Block.Genesis(Committee.Chain);
         GenesisQc = Block.GenesisCertificate(Committee.Chain);
@@ -37,7 +37,7 @@ internal sealed class Inputs
             new ChainedRules(),
             Leaders,
             Keys.Signers[index],
-            options ?? new ReplicaOptions(),
+            options ?? DefaultOptions,
             recovered ?? RecoveredState.Fresh(Committee.Chain));
 
     /// <summary>A started replica in view 1.</summary>
@@ -53,14 +53,14 @@ internal sealed class Inputs
 
     /// <summary>A block of the view's leader on top of <paramref name="parent"/>; of one command when <paramref name="first"/> is given.</summary>
     public Block Child(Block parent, long view, long? first = null, QuorumCertificate? justify = null, ReplicaId? proposer = null) =>
-        Block.Create(
+        Formats.Default.CreateBlock(
             Committee.Chain,
             Committee.Epoch,
             new View(view),
             parent.Height.Next,
             proposer ?? Leaders.LeaderOf(new View(view)),
             justify ?? Certify(parent),
-            first is { } sequence ? [Scenario.Commands(client: 1, sequence)] : []);
+            first is { } sequence ? [SignedCommands(client: 1, sequence)] : []);
 
     /// <summary>A chain of blocks on top of <paramref name="parent"/>, one for each view.</summary>
     public List<Block> Chain(Block parent, params long[] views)
@@ -146,8 +146,9 @@ internal static class EffectsOf
         replica.Happens(inputs.Received(message));
 
     /// <summary>Applies an event, and feeds the replica's messages to itself back into it, as a node does.</summary>
-    public static ImmutableArray<Effect> Happens(this Replica replica, ReplicaEvent happened, DateTimeOffset clock = default)
+    public static ImmutableArray<Effect> Happens(this Replica replica, ReplicaEvent happened, DateTimeOffset? time = null)
     {
+        var clock = time ?? DateTimeOffset.UnixEpoch;
         var effects = replica.Advance(happened, clock);
         for (var i = 0; i < effects.Length; i++)
         {

@@ -39,7 +39,7 @@ public class LateBlockTests
     public void A_replica_that_stays_behind_stores_no_more_than_the_bytes_of_a_snapshot_interval()
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6);
-        var replica = _inputs.Started(0, new() { Limits = new() { SnapshotBytes = 3 * chain[1].Encoded.Length } });
+        var replica = _inputs.Started(0, new() { Limits = Formats.Default.Limits with { SnapshotBytes = 3 * chain[1].Encoded.Length } });
 
         Assert.Equal(3, StoredBeforeFetch(replica, chain[1..4]).Count + StoredBeforeFetch(replica, chain[4..]).Count);
     }

@@ -63,7 +63,7 @@ public sealed class LostLeaderTests
         Assert.NotEqual(next, deputy);
         var self = _inputs.Committee.Members.First(member => member != next && member != deputy);
         var voter = new Replica(
-            _inputs.Committee, new ChainedRules(), leaders, _inputs.Keys.Signers[self.Index], new ReplicaOptions(), RecoveredState.Fresh(_inputs.Committee.Chain));
+            _inputs.Committee, new ChainedRules(), leaders, _inputs.Keys.Signers[self.Index], DefaultOptions, RecoveredState.Fresh(_inputs.Committee.Chain));
         voter.Advance(new ReplicaEvent.Started());
         Assert.Equal([Whole], ViewTimers(voter.Take(_inputs, _inputs.Propose(block))));
         Assert.Equal([Part], ViewTimers(Lose(voter, next.Index)));
@@ -72,7 +72,7 @@ public sealed class LostLeaderTests
         Assert.Equal([Whole], ViewTimers(voter.Take(_inputs, new NextView(deputy, _inputs.Certify(block), _inputs.GiveUp(1)))));
     }
 
-    private static ReplicaEvent Commands() => new ReplicaEvent.CommandsArrived([Scenario.Commands(client: 1, first: 1)], PassedOn: false);
+    private static ReplicaEvent Commands() => new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false);
 
     private static ImmutableArray<Effect> Lose(Replica replica, int peer) => replica.Advance(new ReplicaEvent.PeerLost(new ReplicaId(peer)));
 

@@ -1,5 +1,3 @@
-using static HotStuff.Consensus.Tests.Scenario;
-
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>One origin's commands cannot take another origin's capacity in the mempool or its share of blocks.</summary>
@@ -15,20 +13,20 @@ public class MempoolSharesTests
     public void A_peer_that_fills_its_share_leaves_the_shares_of_local_clients_and_other_peers_free()
     {
         for (var i = 1; i <= 10; i++)
-            Assert.True(_mempool.Add(Commands(client: 100, first: i), Greedy));
+            Assert.True(_mempool.Add(SignedCommands(client: 100, first: i), Greedy));
 
-        Assert.False(_mempool.Add(Commands(client: 100, first: 11), Greedy));
-        Assert.True(_mempool.Add(Commands(client: 1, first: 1, count: 10), forwardedBy: null));
-        Assert.True(_mempool.Add(Commands(client: 2, first: 1, count: 10), Modest));
+        Assert.False(_mempool.Add(SignedCommands(client: 100, first: 11), Greedy));
+        Assert.True(_mempool.Add(SignedCommands(client: 1, first: 1, count: 10), forwardedBy: null));
+        Assert.True(_mempool.Add(SignedCommands(client: 2, first: 1, count: 10), Modest));
         Assert.Equal((30, 10), (_mempool.Commands, _mempool.OwnCommands));
     }
 
     [Fact]
     public void A_block_alternates_between_origins()
     {
-        var greedy = Enumerable.Range(1, 8).Select(i => Commands(client: 100, first: i)).ToList();
-        var own = Commands(client: 1, first: 1);
-        var modest = Commands(client: 2, first: 1);
+        var greedy = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 100, first: i)).ToList();
+        var own = SignedCommands(client: 1, first: 1);
+        var modest = SignedCommands(client: 2, first: 1);
         greedy.ForEach(segment => _mempool.Add(segment, Greedy));
         _mempool.Add(own, forwardedBy: null);
         _mempool.Add(modest, Modest);
@@ -39,19 +37,19 @@ public class MempoolSharesTests
     [Fact]
     public void Bytes_count_as_much_as_commands()
     {
-        var small = Enumerable.Range(1, 6).Select(i => Commands(client: 1, first: i)).ToList();
-        var large = Enumerable.Range(1, 2).Select(i => CommandSegment.Create(new ClientId(100), i, [new byte[400]])).ToList();
+        var small = Enumerable.Range(1, 6).Select(i => SignedCommands(client: 1, first: i)).ToList();
+        var large = Enumerable.Range(1, 2).Select(i => Formats.Default.CreateSegment(new ClientId(100), i, [new byte[1_200]])).ToList();
         large.ForEach(segment => _mempool.Add(segment, Greedy));
         small.ForEach(segment => _mempool.Add(segment, forwardedBy: null));
 
-        Assert.Equal([.. small, large[0]], Pick(100, maxBytes: 1_000));
+        Assert.Equal([.. small, large[0]], Pick(100, maxBytes: 3_000));
     }
 
     [Fact]
     public void Segments_as_large_as_a_block_have_precedence_in_one_block_of_four_and_origins_alternate()
     {
-        var large = Commands(client: 100, first: 1, count: 4);
-        var small = Enumerable.Range(1, 8).Select(i => Commands(client: 1, first: i)).ToList();
+        var large = SignedCommands(client: 100, first: 1, count: 4);
+        var small = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 1, first: i)).ToList();
         _mempool.Add(large, Greedy);
         small.ForEach(segment => _mempool.Add(segment, forwardedBy: null));
 
@@ -63,8 +61,8 @@ public class MempoolSharesTests
     [Fact]
     public void Picking_twice_for_the_same_block_gives_the_same_segments()
     {
-        _mempool.Add(Commands(client: 100, first: 1, count: 4), Greedy);
-        _mempool.Add(Commands(client: 1, first: 1, count: 4), forwardedBy: null);
+        _mempool.Add(SignedCommands(client: 100, first: 1, count: 4), Greedy);
+        _mempool.Add(SignedCommands(client: 1, first: 1, count: 4), forwardedBy: null);
 
         for (var proposals = 0; proposals < 16; proposals++)
             Assert.Equal(Pick(4, proposals: proposals), Pick(4, proposals: proposals));
@@ -73,8 +71,8 @@ public class MempoolSharesTests
     [Fact]
     public void A_segment_that_another_origin_brought_first_has_its_place_in_both_queues_and_is_picked_and_removed_once()
     {
-        var shared = Commands(client: 1, first: 1);
-        var greedy = Enumerable.Range(1, 8).Select(i => Commands(client: 100, first: i)).ToList();
+        var shared = SignedCommands(client: 1, first: 1);
+        var greedy = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 100, first: i)).ToList();
         greedy.ForEach(segment => _mempool.Add(segment, Greedy));
         _mempool.Add(shared, Greedy);
         _mempool.Add(shared, forwardedBy: null);
@@ -93,8 +91,8 @@ public class MempoolSharesTests
     [Fact]
     public void Peers_together_get_the_capacity_of_local_clients_and_each_at_least_one_block()
     {
-        var limits = new ProtocolLimits { MaxBlockCommands = 100, MaxBlockBytes = 100_000 };
-        var options = new ReplicaOptions { Limits = limits, MempoolCommands = 3_000, MempoolBytes = 3_000_000 };
+        var limits = Formats.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 100_000 };
+        var options = DefaultOptions with { Limits = limits, MempoolCommands = 3_000, MempoolBytes = 3_000_000 };
 
         Assert.Equal(new MempoolBounds(3_000, 3_000_000, 1_000, 1_000_000), Of(4));
         Assert.Equal(new MempoolBounds(3_000, 3_000_000, 100, 100_000), Of(100));
@@ -109,6 +107,6 @@ public class MempoolSharesTests
     private static Block BlockOf(IReadOnlyList<CommandSegment> segments)
     {
         var inputs = new Inputs();
-        return Block.Create(inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, segments);
+        return Formats.Default.CreateBlock(inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, segments);
     }
 }

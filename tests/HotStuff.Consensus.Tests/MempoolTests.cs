@@ -1,5 +1,3 @@
-using static HotStuff.Consensus.Tests.Scenario;
-
 namespace HotStuff.Consensus.Tests;
 
 public class MempoolTests
@@ -11,33 +9,33 @@ public class MempoolTests
     [Fact]
     public void Commands_over_the_bound_are_rejected_until_a_commit_frees_capacity()
     {
-        var first = Commands(client: 1, first: 1, count: 6);
+        var first = SignedCommands(client: 1, first: 1, count: 6);
 
         Assert.True(_mempool.Add(first, own: true));
-        Assert.True(_mempool.Add(Commands(client: 1, first: 7, count: 4), own: true));
-        Assert.False(_mempool.Add(Commands(client: 1, first: 11), own: true));
+        Assert.True(_mempool.Add(SignedCommands(client: 1, first: 7, count: 4), own: true));
+        Assert.False(_mempool.Add(SignedCommands(client: 1, first: 11), own: true));
         Assert.Equal(10, _mempool.Commands);
 
         _mempool.Remove(BlockOf(first));
 
         Assert.Equal(4, _mempool.Commands);
-        Assert.True(_mempool.Add(Commands(client: 1, first: 11), own: true));
+        Assert.True(_mempool.Add(SignedCommands(client: 1, first: 11), own: true));
     }
 
     [Fact]
     public void Bytes_are_bounded_too()
     {
-        var segment = Commands(client: 1, first: 1);
+        var segment = SignedCommands(client: 1, first: 1);
         var mempool = new Mempool(maxCommands: 10, maxBytes: segment.Encoded.Length);
 
         Assert.True(mempool.Add(segment, own: true));
-        Assert.False(mempool.Add(Commands(client: 1, first: 2), own: true));
+        Assert.False(mempool.Add(SignedCommands(client: 1, first: 2), own: true));
     }
 
     [Fact]
     public void A_segment_that_is_known_or_was_committed_lately_is_not_added_again()
     {
-        var segment = Commands(client: 1, first: 1);
+        var segment = SignedCommands(client: 1, first: 1);
         _mempool.Add(segment, own: true);
         Assert.True(_mempool.Add(segment, own: true));
         Assert.Equal(1, _mempool.Commands);
@@ -46,7 +44,7 @@ public class MempoolTests
         Assert.True(_mempool.Add(segment, own: true));
         Assert.True(_mempool.IsEmpty);
 
-        var early = Commands(client: 2, first: 1);
+        var early = SignedCommands(client: 2, first: 1);
         _mempool.Remove(BlockOf(early));
         Assert.True(_mempool.Add(early, own: true));
         Assert.True(_mempool.IsEmpty);
@@ -55,7 +53,7 @@ public class MempoolTests
     [Fact]
     public void Segments_are_picked_in_the_order_of_their_arrival_within_the_limits()
     {
-        var segments = Enumerable.Range(0, 5).Select(i => Commands(client: 5 - i, first: 1, count: 2)).ToList();
+        var segments = Enumerable.Range(0, 5).Select(i => SignedCommands(client: 5 - i, first: 1, count: 2)).ToList();
         segments.ForEach(segment => _mempool.Add(segment, own: true));
 
         Assert.Equal(segments, _mempool.Pick(Nothing, 10, 10_000));
@@ -68,21 +66,21 @@ public class MempoolTests
     [Fact]
     public void Local_segments_can_be_picked_separately_from_forwarded_ones()
     {
-        var own = Commands(client: 1, first: 1);
-        _mempool.Add(Commands(client: 2, first: 1), own: false);
+        var own = SignedCommands(client: 1, first: 1);
+        _mempool.Add(SignedCommands(client: 2, first: 1), own: false);
         _mempool.Add(own, own: true);
 
         Assert.Same(own, Assert.Single(_mempool.PickOwn(Nothing, 10, 10_000)));
         Assert.Empty(_mempool.PickOwn(new HashSet<SegmentKey> { own.Key }, 10, 10_000));
         Assert.True(_mempool.IsOwn(own.Key));
-        Assert.False(_mempool.IsOwn(new SegmentKey(new ClientId(2), 1, 1)));
+        Assert.False(_mempool.IsOwn(SignedCommands(client: 2, first: 1).Key));
     }
 
     [Fact]
     public void A_segment_above_the_preferred_block_size_goes_alone_and_does_not_block_later_ones()
     {
-        var large = Commands(client: 1, first: 1, count: 5);
-        var small = Commands(client: 2, first: 1);
+        var large = SignedCommands(client: 1, first: 1, count: 5);
+        var small = SignedCommands(client: 2, first: 1);
         _mempool.Add(large, own: true);
         _mempool.Add(small, own: true);
 
@@ -93,9 +91,9 @@ public class MempoolTests
     [Fact]
     public void Pending_local_segments_are_overdue_at_every_second_check()
     {
-        var own = Commands(client: 1, first: 1);
+        var own = SignedCommands(client: 1, first: 1);
         _mempool.Add(own, own: true);
-        _mempool.Add(Commands(client: 2, first: 1), own: false);
+        _mempool.Add(SignedCommands(client: 2, first: 1), own: false);
 
         Assert.Empty(Overdue());
         Assert.Equal([own], Overdue());
@@ -110,7 +108,7 @@ public class MempoolTests
     [Fact]
     public void A_forwarded_segment_becomes_local_when_a_client_submits_it()
     {
-        var segment = Commands(client: 1, first: 1);
+        var segment = SignedCommands(client: 1, first: 1);
         _mempool.Add(segment, own: false);
         _mempool.Add(segment, own: true);
         _mempool.Add(segment, own: false);
@@ -122,7 +120,7 @@ public class MempoolTests
     [Fact]
     public void At_most_one_block_of_commands_is_overdue_at_a_time_and_the_rest_follows()
     {
-        var segments = Enumerable.Range(1, 5).Select(i => Commands(client: i, first: 1, count: 2)).ToList();
+        var segments = Enumerable.Range(1, 5).Select(i => SignedCommands(client: i, first: 1, count: 2)).ToList();
         segments.ForEach(segment => _mempool.Add(segment, own: true));
 
         Overdue();
@@ -134,7 +132,7 @@ public class MempoolTests
     private static Block BlockOf(CommandSegment segment)
     {
         var inputs = new Inputs();
-        return Block.Create(
+        return Formats.Default.CreateBlock(
             inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, [segment]);
     }
 

@@ -13,7 +13,7 @@ public sealed class ReadIndexTests
     [MemberData(nameof(Variants), MemberType = typeof(Scenario))]
     public void A_quorum_covers_each_command_when_it_first_executes_and_an_idle_replica_waits_for_nothing(string protocol, string leaders)
     {
-        var cluster = Cluster(4, protocol, leaders);
+        var cluster = DefaultCluster(4, protocol, leaders);
         var covering = new List<int>();
         cluster.Executed = (_, block, _) =>
         {
@@ -24,7 +24,7 @@ public sealed class ReadIndexTests
 
         for (var command = 1; command <= 5; command++)
         {
-            cluster.Submit(new ReplicaId(command % 4), Commands(client: 1, command));
+            cluster.Submit(new ReplicaId(command % 4), SignedCommands(client: 1, command));
             cluster.Run(Second);
             Assert.All(cluster.Replicas, replica => Assert.Equal(replica.State.Height, replica.Replica.ReadIndex?.Height));
         }
@@ -60,7 +60,7 @@ public sealed class ReadIndexTests
     public void A_replica_that_has_locked_the_end_of_its_epoch_has_no_index()
     {
         var change = EpochChange.Create(new Epoch(1), new byte[] { 1 });
-        var closing = Block.Create(_inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, _inputs.GenesisQc, [change]);
+        var closing = Formats.Default.CreateBlock(_inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, _inputs.GenesisQc, [change]);
         List<Block> blocks = [closing, _inputs.Child(closing, 2)];
 
         Assert.Equal(0, IndexOf(Fresh.Record, blocks));

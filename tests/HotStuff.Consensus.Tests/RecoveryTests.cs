@@ -93,7 +93,7 @@ public sealed class RecoveryTests
     public void A_starting_leader_does_not_propose_before_it_has_recovered()
     {
         var (replica, _) = Start(1);
-        Assert.Empty(replica.Advance(new ReplicaEvent.CommandsArrived([Scenario.Commands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
+        Assert.Empty(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
         replica.Take(_inputs, Answer(0, about: 1));
         replica.Take(_inputs, Answer(3, about: 1));
         Assert.Single(replica.Take(_inputs, Answer(2, about: 1)).OfType<Effect.Broadcast>());
@@ -292,7 +292,7 @@ public sealed class RecoveryTests
         var inputs = new Inputs(1);
         var replica = inputs.Replica(0, recovered: RecoveredState.Fresh(inputs.Committee.Chain) with { Inquiry = Number });
         replica.Advance(new ReplicaEvent.Started());
-        Assert.Single(replica.Advance(new ReplicaEvent.CommandsArrived([Scenario.Commands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
+        Assert.Single(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
     }
 
     private static TimeSpan TimeToRecover(ImmutableArray<Effect> started) =>

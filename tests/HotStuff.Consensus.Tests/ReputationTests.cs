@@ -1,5 +1,4 @@
 using CsCheck;
-using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
@@ -77,9 +76,9 @@ public class ReputationTests
     public void A_block_that_states_other_suspensions_is_refused()
     {
         var replica = new Replica(
-            _inputs.Committee, new ChainedRules(), Leaders, _inputs.Keys.Signers[3], new ReplicaOptions(), RecoveredState.Fresh(_inputs.Committee.Chain));
+            _inputs.Committee, new ChainedRules(), Leaders, _inputs.Keys.Signers[3], DefaultOptions, RecoveredState.Fresh(_inputs.Committee.Chain));
         replica.Advance(new ReplicaEvent.Started());
-        var libel = Block.Create(
+        var libel = Formats.Default.CreateBlock(
             _inputs.Committee.Chain,
             Epoch.Genesis,
             new View(1),
@@ -106,7 +105,7 @@ public class ReputationTests
     [InlineData("chained")]
     public void A_dead_replica_costs_ever_fewer_timeouts_and_one_that_returns_leads_again(string protocol)
     {
-        var cluster = Cluster(4, protocol, "reputation");
+        var cluster = DefaultCluster(4, protocol, "reputation");
         foreach (var replica in cluster.Replicas.Take(3))
             replica.Start();
         var sent = 0;
@@ -128,7 +127,7 @@ public class ReputationTests
         {
             for (var i = 0; i < commands; i++)
             {
-                cluster.Submit(new ReplicaId(0), Commands(client: 1, first: ++sent));
+                cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: ++sent));
                 Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(sent), TimeSpan.FromMinutes(1)));
             }
         }
@@ -138,7 +137,7 @@ public class ReputationTests
     {
         inputs ??= _inputs;
         var at = new View(view);
-        return Block.Create(
+        return Formats.Default.CreateBlock(
             inputs.Committee.Chain,
             Epoch.Genesis,
             at,

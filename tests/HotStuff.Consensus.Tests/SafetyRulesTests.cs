@@ -163,7 +163,7 @@ public class SafetyRulesTests
     [Fact]
     public void A_block_of_another_epoch_gets_no_vote()
     {
-        var block = Block.Create(
+        var block = Formats.Default.CreateBlock(
             _inputs.Committee.Chain, new Epoch(1), new View(1), new Height(1), new ReplicaId(1), _inputs.GenesisQc, []);
 
         Assert.Equal(Refusal.WrongEpoch, _safety.SignVote(block, _tree, out var vote));

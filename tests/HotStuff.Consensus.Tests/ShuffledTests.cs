@@ -160,7 +160,7 @@ public class ShuffledTests
     private Block Extend(Shuffled leaders, Block parent, long view, ReplicaId proposer, Inputs? inputs = null, bool finished = true)
     {
         inputs ??= _inputs;
-        return Block.Create(
+        return Formats.Default.CreateBlock(
             inputs.Committee.Chain,
             Epoch.Genesis,
             new View(view),

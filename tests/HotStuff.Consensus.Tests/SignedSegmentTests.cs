@@ -39,7 +39,7 @@ public class SignedSegmentTests
     {
         var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay"u8.ToArray()]);
         byte[] mixed = [.. Signed.Encoded.Span, .. unsigned.Encoded.Span];
-        var (wanted, released) = (new ProtocolLimits { SignedCommands = true }, new ProtocolLimits());
+        var (wanted, released) = (Formats.Default.Limits, Formats.Unsigned.Limits);
 
         Assert.Single(CommandSegment.TryReadAll(Signed.Encoded, wanted)!);
         Assert.Single(CommandSegment.TryReadAll(unsigned.Encoded, released)!);

@@ -80,7 +80,7 @@ public class TakeoverTests
     {
         var first = Extend(_inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis), command: true);
         var deputy = Started(Leaders.LeaderAfterTimeout(new View(2)), first);
-        deputy.Happens(new ReplicaEvent.CommandsArrived([Scenario.Commands(client: 2, first: 1)], PassedOn: true));
+        deputy.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 2, first: 1)], PassedOn: true));
         var others = _inputs.Committee.Members.Where(replica => replica != Leaders.LeaderAfterTimeout(new View(2))).Select(replica => replica.Index).ToList();
         foreach (var voter in others.Take(2))
             deputy.Take(_inputs, _inputs.VoteOf(voter, first));
@@ -115,20 +115,20 @@ public class TakeoverTests
     private Replica Started(ReplicaId replica, Block first)
     {
         var started = new Replica(
-            _inputs.Committee, new ChainedRules(), Leaders, _inputs.Keys.Signers[replica.Index], new ReplicaOptions(), RecoveredState.Fresh(_inputs.Committee.Chain));
+            _inputs.Committee, new ChainedRules(), Leaders, _inputs.Keys.Signers[replica.Index], DefaultOptions, RecoveredState.Fresh(_inputs.Committee.Chain));
         started.Happens(new ReplicaEvent.Started());
         if (first.Proposer != replica)
             started.Take(_inputs, _inputs.Propose(first));
         return started;
     }
 
-    private Block Extend(Block parent, long view, ReplicaId proposer, bool command = false) => Block.Create(
+    private Block Extend(Block parent, long view, ReplicaId proposer, bool command = false) => Formats.Default.CreateBlock(
         _inputs.Committee.Chain,
         Epoch.Genesis,
         new View(view),
         parent.Height.Next,
         proposer,
         _inputs.Certify(parent),
-        command ? [Scenario.Commands(client: 1, first: view)] : [],
+        command ? [SignedCommands(client: 1, first: view)] : [],
         Leaders.SuspensionsAfter(parent, new View(view), proposer, parentFinished: true));
 }

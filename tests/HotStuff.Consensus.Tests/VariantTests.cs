@@ -84,7 +84,7 @@ public class VariantTests
     [Fact]
     public void In_basic_the_leader_announces_the_certificates_of_the_phases_and_the_next_leader_the_decision()
     {
-        var cluster = Cluster(4, "basic", "round-robin");
+        var cluster = DefaultCluster(4, "basic", "round-robin");
         var said = new List<string>();
         cluster.Watch = envelope =>
         {
@@ -96,7 +96,7 @@ public class VariantTests
                 said.Add($"{envelope.From} proposes on {proposal.Block.Justify.Statement.Phase}");
         };
         cluster.Start();
-        cluster.Submit(new ReplicaId(1), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(1), SignedCommands(client: 1, first: 1));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas.All(replica => replica.HasExecuted(1)), Second));
         Assert.Equal(
@@ -107,7 +107,7 @@ public class VariantTests
     [Fact]
     public void In_basic_the_record_with_the_lock_is_written_before_the_commit_vote_leaves()
     {
-        var cluster = Cluster(4, "basic", "round-robin");
+        var cluster = DefaultCluster(4, "basic", "round-robin");
         _ = new Invariants(cluster);
         var votes = 0;
         cluster.Observe += (replica, _, effects) =>
@@ -120,7 +120,7 @@ public class VariantTests
             }
         };
         cluster.Start();
-        cluster.Submit(new ReplicaId(1), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(1), SignedCommands(client: 1, first: 1));
         cluster.Run(Second);
 
         Assert.True(votes > 2);
@@ -130,7 +130,7 @@ public class VariantTests
     public void In_hotstuff2_the_leader_after_a_timeout_waits_for_higher_certificates_and_does_not_when_there_can_be_none()
     {
         var delta = TimeSpan.FromMilliseconds(70);
-        var cluster = Cluster(4, "hotstuff2", "round-robin", new ReplicaOptions { Pacemaker = new PacemakerSettings { Delta = delta } });
+        var cluster = DefaultCluster(4, "hotstuff2", "round-robin", DefaultOptions with { Pacemaker = new PacemakerSettings { Delta = delta } });
         var waited = new List<(TimeSpan Entered, TimeSpan Proposed, bool AfterTimeout)>();
         var entered = new Dictionary<ReplicaId, (TimeSpan At, EntryReason Reason)>();
         cluster.Observe += (replica, _, effects) =>
@@ -147,7 +147,7 @@ public class VariantTests
             replica.Start();
         for (var i = 1; i <= 8; i++)
         {
-            cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
             Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(i), TimeSpan.FromSeconds(30)));
         }
 

@@ -21,10 +21,10 @@ public class ViewChangeTests
     [MemberData(nameof(VariantsAnd), new int[] { 4, 7, 10 })]
     public void A_view_change_happens_after_f_consecutive_faulty_leaders(string protocol, string election, int size)
     {
-        var cluster = Cluster(size, protocol, election);
+        var cluster = DefaultCluster(size, protocol, election);
         var faulty = cluster.Keys.Committee.MaxFaulty;
         cluster.Start();
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
         cluster.Run(Second);
         // The next proposer, followed by the leaders after each timeout.
         var view = cluster.Replicas[0].Status.View;
@@ -33,7 +33,7 @@ public class ViewChangeTests
             cluster.Replicas[leader.Index].Crash();
 
         var gateway = cluster.Replicas.First(replica => replica.IsUp);
-        cluster.Submit(gateway.Id, Commands(client: 1, first: 2));
+        cluster.Submit(gateway.Id, SignedCommands(client: 1, first: 2));
 
         Assert.True(cluster.RunUntil(
             () => cluster.Replicas.Where(replica => replica.IsUp).All(replica => replica.HasExecuted(2)), TimeSpan.FromSeconds(60)));
@@ -45,13 +45,13 @@ public class ViewChangeTests
     [MemberData(nameof(VariantsAnd), new int[] { 0, 1, 2, 3 })]
     public void With_four_replicas_and_one_dead_from_the_start_commits_continue(string protocol, string leaders, int dead)
     {
-        var cluster = Cluster(4, protocol, leaders);
+        var cluster = DefaultCluster(4, protocol, leaders);
         foreach (var replica in cluster.Replicas.Where(replica => replica.Id.Index != dead))
             replica.Start();
         var gateway = new ReplicaId((dead + 1) % 4);
         for (var i = 1; i <= 20; i++)
         {
-            cluster.Submit(gateway, Commands(client: 1, first: i));
+            cluster.Submit(gateway, SignedCommands(client: 1, first: i));
             Assert.True(
                 cluster.RunUntil(
                     () => cluster.Replicas.Where(replica => replica.IsUp).All(replica => replica.HasExecuted(i)), TimeSpan.FromSeconds(30)),
@@ -65,19 +65,19 @@ public class ViewChangeTests
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
     public void A_straggler_a_thousand_blocks_behind_catches_up(string protocol, string leaders)
     {
-        var cluster = Cluster(4, protocol, leaders);
+        var cluster = DefaultCluster(4, protocol, leaders);
         cluster.Start();
         var cut = new ReplicaId(3);
         cluster.Deliver = envelope => envelope.From != cut && envelope.To != cut;
         for (var i = 1; cluster.Replicas[0].Committed.Count < 1_000; i++)
         {
-            cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
             cluster.Run(TimeSpan.FromMilliseconds(200));
         }
 
         Assert.Empty(cluster.Replicas[3].Committed);
         cluster.Deliver = _ => true;
-        cluster.Submit(new ReplicaId(0), Commands(client: 2, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 2, first: 1));
 
         Assert.True(cluster.RunUntil(
             () => cluster.Replicas[3].State.CommandsExecuted == cluster.Replicas[0].State.CommandsExecuted && cluster.Replicas[3].Committed.Count > 1_000,
@@ -91,7 +91,7 @@ public class ViewChangeTests
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
     public void A_replica_that_crashes_and_returns_neither_votes_twice_nor_loses_what_it_committed(string protocol, string leaders)
     {
-        var cluster = Cluster(4, protocol, leaders);
+        var cluster = DefaultCluster(4, protocol, leaders);
         var votes = new Dictionary<(ReplicaId, Step), BlockId>();
         cluster.Watch = envelope =>
         {
@@ -103,14 +103,14 @@ public class ViewChangeTests
         {
             var victim = cluster.Replicas[i % 4];
             victim.Crash();
-            cluster.Submit(new ReplicaId((i + 1) % 4), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId((i + 1) % 4), SignedCommands(client: 1, first: i));
             cluster.Run(TimeSpan.FromMilliseconds(i * 37 % 900));
             victim.Start();
         }
 
         // A gateway that crashes loses the commands that it has not forwarded, so the client retries.
         for (var i = 1; i <= 40; i++)
-            cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas.All(replica => replica.HasExecuted(40)), TimeSpan.FromMinutes(2)));
         cluster.AssertSafe();

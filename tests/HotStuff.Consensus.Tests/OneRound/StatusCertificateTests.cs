@@ -4,7 +4,7 @@ namespace HotStuff.Consensus.Tests.OneRound;
 public sealed class StatusCertificateTests
 {
     private static readonly RoundRobin Leaders = new(Committee.Of("fast", 4));
-    private static readonly Block Voted = Block.Create(
+    private static readonly Block Voted = Formats.Default.CreateBlock(
         default, Epoch.Genesis, new View(5), new Height(1), Leaders.LeaderOf(new View(5)), Block.GenesisCertificate(default), []);
 
     [Fact]
