@@ -110,13 +110,18 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return await InviteAsync(status, missing, cancellation);
 
         var readiness = new EpochReadiness(status, next.Configuration);
-        if (!Force && (readiness.WhyNotRestored ?? readiness.WhyItWouldStop) is { } unready)
-            return new EpochOutcome(EpochStage.Rejected, status, unready);
-        if (!Force && readiness.WhyNotCaughtUp is { } behind)
-            return await InviteAsync(status, behind, cancellation);
-        // Last, because one replica's claim can make the operator use Force, which must not hide the result of another check.
-        if (!Force && await NewKeysCheck.AskAsync(replicas, current, next, cancellation) is { } lacking)
-            return new EpochOutcome(EpochStage.Rejected, status, lacking);
+        if (!Force)
+        {
+            // Give all reasons at once: one replica's claim can make the operator use Force, which skips the other checks too.
+            var halts = readiness.WhyNotRestored ?? readiness.WhyItWouldStop;
+            var lacking = await NewKeysCheck.AskAsync(replicas, current, next, cancellation);
+            string?[] reasons = [halts, lacking, readiness.WhyNotCaughtUp];
+            if ((halts ?? lacking) is not null)
+                return new EpochOutcome(EpochStage.Rejected, status, string.Join("; also, ", reasons.OfType<string>()));
+            if (readiness.WhyNotCaughtUp is { } behind)
+                return await InviteAsync(status, behind, cancellation);
+        }
+
         var outcome = LocalProposer is null ? await ProposeToAllAsync(status, cancellation) : LocalProposer(next) switch
         {
             null => new EpochOutcome(EpochStage.Submitted, status),

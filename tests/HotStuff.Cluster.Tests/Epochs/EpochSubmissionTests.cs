@@ -96,6 +96,18 @@ public sealed class EpochSubmissionTests
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(next, force: true)).Stage);
     }
 
+    [Fact]
+    public async Task An_operator_learns_of_every_check_that_force_would_skip()
+    {
+        var renewed = ReplicaKeys.Create(Current, new ReplicaId(2)).Describe(Current.Validators[2].Address);
+        var wide = Current.Limits with { MaxResultBytes = 64 * 1024 * 1024 };
+        var next = Approved(NextEpoch.Draft(Current, Current.Validators.SetItem(2, renewed), limits: wide), 0, 1, 3);
+        _replicas.Problems = [null, null, NewKeysCheck.ProblemOf(renewed.Replica), null];
+        _replicas.Status = new(Current, [Report(), null, Report(), Report() with { Version = "0.1.0" }]);
+
+        Assert.Contains("; also, r2 cannot load its new keys", (await SubmitAsync(next)).Reason, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("lie", null, null, null, null)]
     [InlineData("lie", "true", "true", "true", "true")]

@@ -73,6 +73,7 @@ public sealed class PendingDraftTests
 
         Assert.Null(_pending.Next);
         Flood();
+        Assert.StartsWith("the change was withdrawn", _pending.Offer(Approved(_first, 0, 1, 2), default), StringComparison.Ordinal);
         Assert.StartsWith("the change was withdrawn", _pending.Submit(Approved(_first, 0, 1, 2), default), StringComparison.Ordinal);
     }
 

@@ -39,7 +39,7 @@ public sealed class ReplicaNodeTests
         await CountAsync(client, from: 11, to: 15);
         await nodes.StartAsync(3, Settings, durable: true);
         await CountAsync(client, from: 16, to: 20);
-        await AgreeAsync(nodes, commands: 20);
+        await AgreeAsync(nodes, commands: 20, resumed: 1);
         Assert.All(nodes.Nodes.Values, node => Assert.False(node.WhenStopped.IsCompleted));
     }
 
@@ -222,13 +222,13 @@ public sealed class ReplicaNodeTests
             Assert.Equal(i, Counting.Sum(await client.SubmitAsync(Counting.Increment)));
     }
 
-    private static Task AgreeAsync(TestNodes nodes, long commands) => Eventually.Holds(async () =>
+    private static Task AgreeAsync(TestNodes nodes, long commands, int resumed = 0) => Eventually.Holds(async () =>
     {
         var all = await nodes.StatusAsync();
         return all.All(status => status is { StateDigest: not null })
             && all.Select(status => status!.StateDigest).Distinct().Count() == 1
             // A replica that resumes from its saved state counts only the commands since its start.
-            && all.Max(status => status!.CommandsExecuted) == commands;
+            && all.Count(status => status!.CommandsExecuted != commands) <= resumed;
     });
 
     /// <summary>The node starts on the same ports and the same directory, and works.</summary>

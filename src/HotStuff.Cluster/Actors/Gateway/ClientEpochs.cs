@@ -9,9 +9,12 @@ namespace HotStuff.Cluster.Clients;
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
 internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, string?> propose)
 {
-    // Checking a proposal's keys is slow, so each slot checks one at a time. Drafts that faulty validators can sign alone share a slot.
-    // Each other draft has two, with and without a quorum, so that replaying one draft cannot crowd out another.
-    private readonly ConcurrentDictionary<(Digest Draft, bool HasQuorum), bool> _checking = new();
+    private const string BreaksRule = "it breaks a rule for epochs";
+
+    // Validating a draft's keys is slow. Drafts that faulty validators can sign alone take turns, and every other draft is validated once,
+    // so that no replay can crowd out a submission.
+    private readonly Lock _validating = new();
+    private readonly ConcurrentDictionary<Digest, EpochConfiguration> _validated = new();
 
     public EpochConfiguration Current => current();
 
@@ -48,19 +51,29 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
         if (EpochChange.NextOf(change) != expected)
             return $"it is for epoch {change.FirstSequence}, and epoch {expected.Number} comes next";
         if (NextEpoch.CountApprovals(change, Current) is not var (draft, approvals))
-            return "it breaks a rule for epochs";
+            return BreaksRule;
         if (approvals == 0)
             return $"no validator of epoch {Current.Epoch.Number} has approved it";
-        var slot = approvals < Current.Committee.OneHonest ? default : (draft, approvals >= Current.Committee.Quorum);
-        if (!_checking.TryAdd(slot, true))
+        if (approvals >= Current.Committee.OneHonest)
+            return NextEpoch.TryReadWith(change, terms => ValidateOnce(draft, terms)) is { } backed ? propose(backed) : BreaksRule;
+        if (!_validating.TryEnter())
             return "another proposal is being checked: send it again";
         try
         {
-            return NextEpoch.TryRead(change) is { } next ? propose(next) : "it breaks a rule for epochs";
+            return NextEpoch.TryRead(change) is { } next ? propose(next) : BreaksRule;
         }
         finally
         {
-            _checking.TryRemove(slot, out _);
+            _validating.Exit();
         }
+    }
+
+    private EpochConfiguration ValidateOnce(Digest draft, EpochTerms terms)
+    {
+        if (_validated.TryGetValue(draft, out var known))
+            return known;
+        if (_validated.Count >= PendingDraft.MaxDrafts || _validated.Values.Any(old => old.Epoch < terms.Epoch))
+            _validated.Clear();
+        return _validated[draft] = EpochConfiguration.Create("the change", terms);
     }
 }

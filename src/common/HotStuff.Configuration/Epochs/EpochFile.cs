@@ -41,7 +41,7 @@ internal static class EpochFile
         return indented ? GenesisFile.ToBytes(json) : JsonSerializer.SerializeToUtf8Bytes(json);
     }
 
-    public static NextEpoch Decode(string file, ReadOnlyMemory<byte> content)
+    public static NextEpoch Decode(string file, ReadOnlyMemory<byte> content, Func<EpochTerms, EpochConfiguration>? validate = null)
     {
         var fields = JsonFields.Parse(file, content);
         var terms = DecodeTerms(fields);
@@ -49,7 +49,8 @@ internal static class EpochFile
             throw new ConfigurationProblemException(
                 $"{file}: the share keys have not been generated yet; run hotstuff keygen --distributed --epoch {Path.GetFileName(file)}");
         var approvals = DecodeApprovals(fields);
-        return new NextEpoch(EpochConfiguration.Create(file, terms), [.. approvals.OrderBy(approval => approval.Signer)]);
+        var configuration = validate is null ? EpochConfiguration.Create(file, terms) : validate(terms);
+        return new NextEpoch(configuration, [.. approvals.OrderBy(approval => approval.Signer)]);
     }
 
     /// <summary>Decodes the terms without validating them.</summary>

@@ -103,7 +103,10 @@ public sealed class NextEpoch
     public static NextEpoch Load(string path) => EpochFile.Decode(path, ConfigurationFile.Read(path, MaxFileBytes));
 
     /// <summary>Decodes an epoch change; null unless encoded exactly as by <see cref="ToChange"/>.</summary>
-    public static NextEpoch? TryRead(CommandSegment change)
+    public static NextEpoch? TryRead(CommandSegment change) => TryReadWith(change, validate: null);
+
+    /// <summary>Like <see cref="TryRead"/>, for a caller that caches the slow validation of the keys.</summary>
+    internal static NextEpoch? TryReadWith(CommandSegment change, Func<EpochTerms, EpochConfiguration>? validate)
     {
         ArgumentNullException.ThrowIfNull(change);
         if (!EpochChange.IsChange(change))
@@ -111,7 +114,7 @@ public sealed class NextEpoch
         try
         {
             var content = EpochChange.ConfigurationOf(change);
-            var next = EpochFile.Decode("the change", content);
+            var next = EpochFile.Decode("the change", content, validate);
             return EpochChange.NextOf(change) == next.Configuration.Epoch
                 && EpochChange.SalvageOf(change) == next.Configuration.Salvage
                 && EpochFile.Encode(next, indented: false).AsSpan().SequenceEqual(content.Span)

@@ -20,7 +20,8 @@ internal sealed class ByteTotals(NodeWorld world)
 
     public void Committed(Block block)
     {
-        if (world.Agenda.Now - _lastCommit is { TotalSeconds: > 1 } stall)
+        // Shorter gaps are mostly the pauses of clients.
+        if (world.Agenda.Now - _lastCommit is { TotalSeconds: > 3 } stall)
             _stalled += stall;
         _lastCommit = world.Agenda.Now;
         _blockBytes += block.Size;
