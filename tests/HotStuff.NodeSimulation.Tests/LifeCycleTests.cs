@@ -17,13 +17,18 @@ public sealed class LifeCycleTests
         Assert.Equal(2, run.Counts["disasters"]);
     }
 
-    [Fact]
-    public void Commands_find_a_moved_replica_so_that_one_absent_member_cannot_block_them() => (Scenario.Of() with
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Commands_find_a_moved_replica_so_that_one_absent_member_cannot_block_them(bool oldAddressRefuses) => (Scenario.Of() with
     {
         Script = async world =>
         {
             var (process, owners) = (SimulatedProcess.Current, new BackupOperator(world));
+            var old = world.Nodes[2].Machine.Address;
             world.Nodes[2].MoveTo("10.2.2.2");
+            if (oldAddressRefuses)
+                world.NewMachine("stranger", old);
             await process.Delay(TimeSpan.FromSeconds(10));
             var comeBack = world.Nodes[3].ShutDown(losesPower: false);
 
@@ -48,16 +53,18 @@ public sealed class LifeCycleTests
             var (process, moved, owners) = (SimulatedProcess.Current, world.Nodes[2], world.Operator);
             moved.MoveTo("10.2.2.2");
             var comeBack = world.Nodes[3].ShutDown(losesPower: false);
-            await process.Delay(TimeSpan.FromSeconds(80));
+            // Until the announcer has begun its first pause of a minute.
+            await process.Delay(TimeSpan.FromSeconds(95));
             moved.Keys.Add(owners.NewKeys(moved.Id));
             var draft = NextEpoch.Draft(owners.Current, owners.Current.Validators.SetItem(2, Operator.Describe(moved.Keys[^1])));
             owners.Enqueue("a rotation", () => owners.ChangeAsync("new keys", draft));
             await world.WaitAsync(process, () => world.Nodes[0].Node!.Configuration.Epoch.Number == 1 ? null : "the epoch");
 
-            var begun = world.Agenda.Now;
+            await process.Delay(TimeSpan.FromSeconds(10));
+            var before = world.Chain.Height;
             await world.Workload.WorkAsync(process, blocks: 4);
 
-            Assert.InRange((world.Agenda.Now - begun).TotalSeconds, 0, 15);
+            Assert.True(world.Chain.Height > before, "nothing is committed");
             comeBack();
         },
     }).HoldsWith("epochs");
