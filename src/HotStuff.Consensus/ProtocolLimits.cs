@@ -78,6 +78,9 @@ public sealed record ProtocolLimits
     /// </summary>
     internal int History { get; init; }
 
+    /// <summary><see cref="MaxResultBytes"/>, or its default.</summary>
+    internal long KeptResultBytes => MaxResultBytes ?? (64L * MaxBlockBytes);
+
     internal ChainFormat Format => new(SignedCommands, BatchDigests, TypedFormat);
 
     /// <summary>

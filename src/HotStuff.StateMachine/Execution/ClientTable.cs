@@ -90,7 +90,7 @@ public sealed class ClientTable
     public long KeptBytes { get; private set; }
 
     /// <summary>Maximum size of the retained results: that of 64 full blocks, unless the chain sets its own limit.</summary>
-    public long MaxKeptBytes => _limits.MaxResultBytes ?? (64L * _limits.MaxBlockBytes);
+    public long MaxKeptBytes => _limits.KeptResultBytes;
 
     /// <summary>Counters since process start. Not replicated.</summary>
     public ClientTableCounters Counters { get; private init; } = new();

@@ -58,7 +58,7 @@ internal static class EpochWarnings
             yield return $"typed format {after.TypedFormat} cannot be undone, and older binaries cannot follow the chain";
         if (after.MaxSessions < before.MaxSessions)
             yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
-        if (KeptResultBytes(after) < KeptResultBytes(before))
+        if (after.KeptResultBytes < before.KeptResultBytes)
             yield return "the replicas keep fewer results, so a client that retries a command may not learn its result";
         if (after.MaxCommandBytes < before.MaxCommandBytes)
             yield return $"commands above {after.MaxCommandBytes} bytes are rejected";
@@ -117,8 +117,6 @@ internal static class EpochWarnings
                 yield return $"{after[0]} becomes the only authority";
         }
     }
-
-    private static long KeptResultBytes(ProtocolLimits limits) => limits.MaxResultBytes ?? (64L * limits.MaxBlockBytes);
 
     // With a group key, every change of the members renews all shares, which the warning about that key covers.
     private static List<Validator> Rekeyed(EpochTerms current, EpochTerms next) => Changed(

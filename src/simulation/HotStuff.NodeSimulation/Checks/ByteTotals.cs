@@ -35,7 +35,7 @@ internal sealed class ByteTotals(NodeWorld world)
     public void CheckMemory(SimulatedNode node, BoundsCheck held)
     {
         // Results can be much larger than their commands, so they have their own limit. The buffer of their copy grows by doubling.
-        var results = 3 * world.Operator.Epochs.Max(epoch => epoch.Limits.MaxResultBytes ?? (64L * epoch.Limits.MaxBlockBytes));
+        var results = 3 * world.Operator.Epochs.Max(epoch => epoch.Limits.KeptResultBytes);
         var bound = (2048 * KiB) + (world.Nodes.Count * 256 * KiB) + (4 * _blockBytes) + Math.Min(held.ResultBytes, results);
         Require(node, $"holds in memory ({held.Largest})", held.Bytes, bound);
     }
