@@ -51,9 +51,8 @@ internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> e
         foreach (var (name, value) in environment)
             info.Environment[name] = value;
 
-        // A build server would keep running, and hold open the pipes that are read here.
+        // An MSBuild node would keep running, and hold open the pipes that are read here.
         info.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        info.Environment["UseSharedCompilation"] = "false";
         return info;
     }
 }
