@@ -12,6 +12,7 @@ public sealed class DistributedKeygenTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Operators_that_run_the_command_side_by_side_get_one_genesis_file_and_keys_of_which_a_quorum_signs()
     {
         var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => RunAsync(i, "--replicas", "4", "--chain", "payments", "--wait", "50")));
@@ -41,6 +42,7 @@ public sealed class DistributedKeygenTests : IDisposable
     [Theory]
     [InlineData("--chain=payments", 4_000)]
     [InlineData("--wide", 32_000)]
+    [Trait("Run", "long")]
     public async Task A_ceremony_creates_a_chain_with_signed_commands(string option, int blockCommands)
     {
         (await RunAsync(0, "--replicas", "1", option)).Succeeded();
@@ -50,6 +52,7 @@ public sealed class DistributedKeygenTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_waiting_round_names_the_missing_operators_keeps_its_secrets_private_and_can_be_repeated()
     {
         Assert.EndsWith("waiting for roster of r0; run the same command again when the files are there\n", (await RunAsync(1, "--replicas", "2")).Succeeded(), StringComparison.Ordinal);

@@ -24,6 +24,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Each_operator_gets_the_same_epoch_and_a_key_file_with_which_it_can_approve_it()
     {
         // The last replica is replaced by r4, whose operator has no key yet.
@@ -41,6 +42,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Invalid_options_fail_with_one_line()
     {
         Fails("--key is missing; r1 stays in the next epoch, and its new key file is written next to the current one", await KeygenAsync(1, "--replica", "1"));

@@ -91,6 +91,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [InlineData("httpPort", "hotstuff.http.port")]
     [InlineData("commandPort", "hotstuff.commands.port")]
     [InlineData("opsPort", "hotstuff.ops.port")]
+    [Trait("Run", "long")]
     public async Task A_busy_port_for_operators_is_found_before_the_consensus_port_is_opened(string port, string key)
     {
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
@@ -165,6 +166,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [PlatformFact(Needs.Unix)]
+    [Trait("Run", "long")]
     public async Task A_data_directory_of_another_replica_is_refused()
     {
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
@@ -178,6 +180,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [PlatformFact(Needs.Unix)]
+    [Trait("Run", "long")]
     public async Task Peers_that_cannot_be_reached_are_a_line_each_and_no_stack_trace()
     {
         (await HotStuffProcess.RunAsync(

@@ -35,6 +35,7 @@ public sealed partial class SimulatePageTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_seed_is_written_as_the_same_page_each_time()
     {
         using var directory = new TemporaryDirectory();
@@ -50,6 +51,7 @@ public sealed partial class SimulatePageTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_Twins_scenario_shows_both_twins()
     {
         using var directory = new TemporaryDirectory();

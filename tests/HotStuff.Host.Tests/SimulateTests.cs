@@ -63,6 +63,7 @@ public sealed class SimulateTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_seed_is_replayed_as_a_diagram_the_same_each_time()
     {
         string[] line = ["simulate", "--seed", "3", "--faults", "crash,loss", "--leaders", "reputation", "--trace"];

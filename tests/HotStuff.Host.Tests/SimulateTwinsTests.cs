@@ -16,6 +16,7 @@ public sealed class SimulateTwinsTests
         Assert.Equal($"hotstuff: {line}", (await InProcess.RunAsync(["simulate", "--twins", .. arguments])).FailedWith(2));
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Samples_of_two_pairs_of_twins_among_seven_are_run_and_reported()
     {
         using var directory = new TemporaryDirectory();
@@ -33,6 +34,7 @@ public sealed class SimulateTwinsTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_part_of_the_exhaustive_set_is_run_by_its_numbers()
     {
         var output = (await HotStuffProcess.RunAsync("simulate", "--twins", "--protocol", "basic", "--seeds", "119600..119640")).Succeeded();
@@ -42,6 +44,7 @@ public sealed class SimulateTwinsTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task One_scenario_is_shown_as_a_diagram_in_which_the_twin_has_a_lane()
     {
         using var directory = new TemporaryDirectory();

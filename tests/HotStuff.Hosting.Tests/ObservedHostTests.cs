@@ -86,6 +86,7 @@ public sealed class ObservedHostTests : IDisposable
     [Theory]
     [InlineData("off")]
     [InlineData("on")]
+    [Trait("Run", "long")]
     public async Task The_hosts_OpenTelemetry_gets_metrics_and_traces_with_and_without_the_HTTP_port(string http)
     {
         var exported = new Exported();

@@ -23,6 +23,7 @@ public sealed class WarmUpTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_warm_up_ends_at_its_time_limit_and_is_skipped_once_a_replica_has_voted()
     {
         using (var first = Host("1 ms"))

@@ -6,6 +6,7 @@ namespace HotStuff.NodeSimulation.Tests;
 public sealed class FaultSimulationTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public void A_broken_invariant_is_reported_with_a_seed_that_replays_it()
     {
         var failure = Assert.Throws<TestKitException>(() => FaultSimulation.Run(() => new Counter(), () => new Counting(limit: 2)));

@@ -30,6 +30,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Members_are_shown_and_one_is_told_to_leave_while_somebody_watches()
     {
         await StartAsync();
@@ -62,6 +63,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
     [Theory]
     [InlineData("cluster down-unreachable")]
     [InlineData("cluster down -a OTHER")]
+    [Trait("Run", "long")]
     public async Task A_member_that_died_is_downed(string command)
     {
         await StartAsync(QuickMembership.SettingsWithDeath);

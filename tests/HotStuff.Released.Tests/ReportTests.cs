@@ -34,6 +34,7 @@ public sealed class ReportTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Reports_of_runs_have_the_keys_they_had()
     {
         using var directory = new TemporaryDirectory();

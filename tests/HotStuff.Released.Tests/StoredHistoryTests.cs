@@ -28,6 +28,7 @@ public sealed class StoredHistoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task An_audit_can_begin_at_the_backup_from_which_the_chain_was_restored()
     {
         var chain = _files.Extract("format-4/restored");
@@ -41,6 +42,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("history", "chain.backup")]
     [InlineData("restored", "before.backup")]
     [InlineData("restored", "after.backup")]
+    [Trait("Run", "long")]
     public async Task A_backup_has_the_same_entries(string name, string backup)
     {
         var chain = _files.Extract($"format-4/{name}");
@@ -55,6 +57,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("before.proof.json")]
     [InlineData("after.receipt.json")]
     [InlineData("after.proof.json")]
+    [Trait("Run", "long")]
     public async Task A_receipt_or_proof_from_either_side_of_a_salvage_proves_the_same(string file)
     {
         var chain = _files.Extract("format-4/restored");

@@ -6,6 +6,7 @@ namespace HotStuff.Samples.Tests;
 public sealed class CounterTests(RefusedCounter counter) : IClassFixture<RefusedCounter>
 {
     [Fact]
+    [Trait("Run", "long")]
     public async Task The_counter_continues_where_it_was_after_a_restart()
     {
         var before = await CountAsync();
@@ -28,6 +29,7 @@ public sealed class CounterTests(RefusedCounter counter) : IClassFixture<Refused
     [Theory]
     [InlineData("false", true)]
     [InlineData("true", false)]
+    [Trait("Run", "long")]
     public async Task A_typed_replica_warns_at_startup_unless_globalization_is_invariant(string isInvariant, bool warns)
     {
         using var folder = new SampleFolder("Counter");

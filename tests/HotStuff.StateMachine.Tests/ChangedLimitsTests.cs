@@ -42,6 +42,7 @@ public sealed class ChangedLimitsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "long")]
     public void A_replica_restored_from_a_snapshot_of_any_epoch_continues_like_the_others(bool isSigned) =>
         Gen.Select(Steps, LimitsAfter(FirstOf(Formats.Of(isSigned))).Array[60], Gen.Int[0, 59]).Sample(
             (steps, limits, cut) =>

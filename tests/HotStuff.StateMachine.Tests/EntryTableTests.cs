@@ -7,6 +7,7 @@ public sealed class EntryTableTests
     [InlineData(2, 5_000, 3_000)]
     [InlineData(3, 70_000, 40)]
     [InlineData(4, 100, 100_000)]
+    [Trait("Run", "long")]
     public void A_table_has_the_entries_of_a_sorted_dictionary_after_random_changes(int seed, int keys, int longest)
     {
         var random = new Random(seed);

@@ -53,6 +53,7 @@ public sealed class ExactlyOnceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "long")]
     public void A_replica_restored_from_a_snapshot_continues_like_the_others(bool isSigned) =>
         Gen.Select(Segments, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
             (drawn, cut, sessions) =>

@@ -9,6 +9,7 @@ public sealed class PageTests
     private static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create((first, second) => first.AsSpan().SequenceCompareTo(second));
 
     [Fact]
+    [Trait("Run", "long")]
     public void An_updated_index_is_the_one_that_the_definition_gives_whatever_the_keys_and_their_history()
     {
         var largest = 0;

@@ -13,6 +13,7 @@ public sealed class FullDiskTests : IDisposable
     [PlatformTheory(Needs.Mount)]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
+    [Trait("Run", "long")]
     public void A_full_disk_gives_a_one_line_error_and_loses_no_earlier_write(Durability durability)
     {
         using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "24m");

@@ -41,6 +41,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_program_that_does_not_know_of_clean_stops_leaves_none()
     {
         StopCleanly();

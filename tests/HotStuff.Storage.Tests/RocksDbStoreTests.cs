@@ -8,6 +8,7 @@ namespace HotStuff.Storage.Tests;
 public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durability.Os)
 {
     [Fact]
+    [Trait("Run", "long")]
     public void The_directory_is_smaller_than_the_data_written_and_pruned() => WriteAndPrune(rounds: 75);
 
     [Fact]
@@ -249,6 +250,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_killed_process_has_lost_nothing_that_it_had_persisted_and_leaves_no_clean_stop()
     {
         StopCleanly();

@@ -84,6 +84,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void After_the_vote_log_wraps_around_synced_writes_survive_or_their_damage_is_noticed()
     {
         for (var view = 1; view <= Many; view++)

@@ -14,6 +14,7 @@ public sealed class RocksLibraryTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_library_in_the_working_directory_is_not_loaded()
     {
         // Any native library will do: a process that loads it finds none of RocksDB's functions.

@@ -67,6 +67,7 @@ public sealed class CertificateFileTests : IDisposable
     [Theory]
     [InlineData(-5, -2, "expired on")]
     [InlineData(1, 5, "is not valid before")]
+    [Trait("Run", "long")]
     public async Task An_invalid_certificate_replaces_no_valid_one_and_is_logged_within_half_a_minute(int from, int until, string problem)
     {
         var (time, log) = (new ManualTime(Now), new List<string>());

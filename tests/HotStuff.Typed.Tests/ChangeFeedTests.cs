@@ -66,6 +66,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Timers_that_are_due_together_keep_their_changes_until_a_slow_subscriber_could_have_read_them()
     {
         var office = new TypedClient(new InMemoryClient(new Office(), clock: _clock));

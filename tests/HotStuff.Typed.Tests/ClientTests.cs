@@ -61,6 +61,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_reader_that_is_too_far_behind_learns_it_and_continues_from_a_read()
     {
         var client = new OneTable<int, int>(rows => new string('a', (rows[1] = 1) * 1_000_000)).Connect();

@@ -12,6 +12,7 @@ public sealed class IndexTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Run", "long")]
     public async Task Ranges_and_pages_of_a_table_and_its_indexes_match_a_sorted_dictionary(bool isOnDisk)
     {
         using var register = new Register(Mail, Age, City);

@@ -38,6 +38,7 @@ public sealed class RealNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_caller_with_a_receipt_need_not_trust_the_node()
     {
         var (genesis, keys) = KeyGenerator.Create(

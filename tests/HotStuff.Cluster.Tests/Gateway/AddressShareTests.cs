@@ -157,6 +157,7 @@ public sealed class AddressShareTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "long")]
     public void Abandoned_batches_do_not_fill_the_queues_while_the_chain_is_stalled(bool hasTwoAddresses)
     {
         var expensive = new ExecutionScheduler.Client();

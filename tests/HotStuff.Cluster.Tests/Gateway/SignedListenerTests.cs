@@ -54,6 +54,7 @@ public sealed class SignedListenerTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_client_opens_any_number_of_sessions_one_after_the_other_but_not_at_once()
     {
         var time = new ManualTime();

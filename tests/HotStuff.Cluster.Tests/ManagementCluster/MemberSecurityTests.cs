@@ -56,6 +56,7 @@ public sealed class MemberSecurityTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_seed_with_the_secret_and_replicas_form_one_cluster_over_encrypted_connections()
     {
         var file = Path.GetTempFileName();

@@ -119,6 +119,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_member_that_is_downed_ends_its_membership_and_neither_its_process_nor_its_consensus_system()
     {
         var (a, b) = await StartTwo();

@@ -57,6 +57,7 @@ public sealed class OperatedNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_watcher_at_one_node_sees_a_forced_view_change_on_all_replicas()
     {
         await using var nodes = new TestNodes(4);
@@ -83,6 +84,7 @@ public sealed class OperatedNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_node_keeps_serving_while_it_leaves_and_rejoins_the_management_cluster()
     {
         await using var nodes = new TestNodes(2);
@@ -103,6 +105,7 @@ public sealed class OperatedNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_paused_node_is_left_behind_and_catches_up_when_it_is_resumed()
     {
         await using var nodes = new TestNodes(4);

@@ -10,6 +10,7 @@ public sealed class ClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "long")]
     public async Task A_thousand_concurrent_long_reads_all_get_their_results(bool signed)
     {
         await using var nodes = await StartAsync(signed);

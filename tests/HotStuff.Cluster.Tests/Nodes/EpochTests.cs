@@ -163,6 +163,7 @@ public sealed class EpochTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_replica_that_was_paused_during_its_key_rotation_catches_up()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };

@@ -13,6 +13,7 @@ public sealed class NewKeysTests
     [Theory]
     [InlineData(TlsMode.Required)]
     [InlineData(TlsMode.Off)]
+    [Trait("Run", "long")]
     public async Task A_replica_with_an_empty_store_comes_back_after_all_others_got_new_keys(TlsMode tls)
     {
         await using var nodes = new TestNodes(4) { Tls = tls };
@@ -50,6 +51,7 @@ public sealed class NewKeysTests
 
     [Theory]
     [InlineData(TlsMode.Required, false)]
+    [Trait("Run", "long")]
     public async Task A_replica_that_missed_its_new_keys_and_a_further_epoch_comes_back_by_itself(TlsMode tls, bool hasSigner)
     {
         await using var nodes = new TestNodes(4) { Tls = tls };
@@ -126,6 +128,7 @@ public sealed class NewKeysTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_replica_with_a_store_from_before_its_new_keys_starts_with_those_or_says_that_they_are_missing()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };

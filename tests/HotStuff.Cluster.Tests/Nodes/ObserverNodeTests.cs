@@ -11,6 +11,7 @@ public sealed class ObserverNodeTests
     private const string Settings = "view-timeout.base = 150 ms";
 
     [Fact]
+    [Trait("Run", "long")]
     public Task An_observer_follows_the_chain_and_votes_after_its_promotion() => PromoteAsync("ed25519");
 
     [Theory]

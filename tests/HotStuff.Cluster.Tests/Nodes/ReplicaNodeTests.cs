@@ -88,6 +88,7 @@ public sealed class ReplicaNodeTests
     }
 
     [PlatformFact(Needs.SecondLoopback)]
+    [Trait("Run", "long")]
     public async Task A_moved_replica_announces_its_address_to_running_peers_and_clients()
     {
         await using var nodes = new TestNodes(4);
@@ -199,6 +200,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_store_that_cannot_be_executed_again_ends_the_node_with_the_reason_and_leaves_nothing_behind()
     {
         await using var nodes = new TestNodes(1);

@@ -10,6 +10,7 @@ public sealed class StatesOnDiskTests
     private static readonly ProtocolLimits Whole = TestNodes.Limits with { SnapshotBlocks = 16, PagedCheckpoints = false };
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_running_chain_migrates_its_state_to_disk_and_switches_snapshot_kinds_both_ways()
     {
         await using var nodes = new TestNodes(4, Whole);

@@ -43,6 +43,7 @@ public sealed class ComingBackTests : ClusterScenarios
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void Blocks_and_snapshots_that_are_kept_do_not_grow_with_the_chain()
     {
         RunTo(height: 200, Cluster.Replicas);
@@ -99,6 +100,7 @@ public sealed class ComingBackTests : ClusterScenarios
 
     [Theory]
     [CombinatorialLies]
+    [Trait("Run", "long")]
     public void A_liar_does_not_keep_a_replica_from_coming_back(Lie lie, int liars)
     {
         PruneWithoutAway();
@@ -123,6 +125,7 @@ public sealed class ComingBackTests : ClusterScenarios
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Run", "long")]
     public void A_silent_peer_does_not_keep_a_replica_from_coming_back(int silent)
     {
         PruneWithoutAway();

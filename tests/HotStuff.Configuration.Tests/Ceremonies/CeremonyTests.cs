@@ -49,6 +49,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_dealer_with_a_bad_share_that_justifies_itself_stays()
     {
         var ceremony = new TestCeremony(4).Corrupt<CeremonyBody.Deal>(1, deal => deal with { Shares = deal.Shares.SetItem(2, deal.Shares[3]) });
@@ -62,6 +63,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_dealer_that_justifies_itself_with_another_share_is_disqualified_and_the_others_make_the_keys()
     {
         var ceremony = new TestCeremony(4)
@@ -102,6 +104,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void False_complaints_do_not_disqualify_honest_dealers()
     {
         var ceremony = new TestCeremony(4).Corrupt<CeremonyBody.Complaints>(3, _ => new CeremonyBody.Complaints([new ReplicaId(0), new ReplicaId(1), new ReplicaId(200)]));
@@ -161,6 +164,7 @@ public sealed class CeremonyTests
     [InlineData(CeremonyRound.Commit)]
     [InlineData(CeremonyRound.Deal)]
     [InlineData(CeremonyRound.Complain)]
+    [Trait("Run", "long")]
     public void A_replica_that_falls_silent_is_left_out_and_gets_its_key_when_it_comes_back(CeremonyRound from)
     {
         var ceremony = new TestCeremony(4).Silence(3, from);
@@ -233,6 +237,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void The_ceremony_fails_unless_a_quorum_confirms_the_keys()
     {
         var one = new TestCeremony(4).Corrupt<CeremonyBody.Confirmation>(3, other => other with { Genesis = new string('0', 64) });
@@ -245,6 +250,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void Leaving_out_dealers_fails_if_too_few_remain_or_the_keys_are_confirmed()
     {
         var ceremony = new TestCeremony(4).Silence(2, CeremonyRound.Confirm).Silence(3, CeremonyRound.Confirm);

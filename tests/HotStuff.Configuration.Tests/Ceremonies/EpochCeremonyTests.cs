@@ -32,6 +32,7 @@ public sealed class EpochCeremonyTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void Shares_of_the_current_epoch_make_no_certificate_of_the_next()
     {
         var scheme = Replaced.Value[0].Next.Configuration.CreateScheme();

@@ -11,6 +11,7 @@ public class ExhaustiveTests(ITestOutputHelper output)
     private const int Views = 3;
 
     [Fact]
+    [Trait("Run", "long")]
     public void No_order_of_messages_loses_a_committed_block()
     {
         var searches = Search.All(Views, Reading.Exact).ToList();
@@ -41,6 +42,7 @@ public class ExhaustiveTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void The_copy_of_the_rule_selects_the_same_blocks_as_the_product()
     {
         var any = Proposals.Below(Views + 1);

@@ -13,6 +13,7 @@ public sealed class ExperimentRunTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_run_that_fails_is_recorded_with_its_reason_and_the_others_continue()
     {
         _definition = TestExperiments.Definition;
@@ -120,6 +121,7 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Charts_of_all_kinds_are_drawn_from_the_files_of_the_runs()
     {
         await RunAsync();

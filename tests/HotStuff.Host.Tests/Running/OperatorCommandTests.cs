@@ -7,6 +7,7 @@ namespace HotStuff.Host.Tests.Running;
 
 /// <summary>Operator commands on a cluster that keeps running.</summary>
 [Collection(RunningCluster.Name)]
+[Trait("Run", "long")]
 public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 {
     [Fact]
@@ -102,7 +103,6 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    [Trait("Run", "long")]
     public async Task A_node_leaves_the_management_cluster_under_load_without_affecting_clients()
     {
         await HasMembersAsync(3, 4);

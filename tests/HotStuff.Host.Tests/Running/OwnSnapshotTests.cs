@@ -11,6 +11,7 @@ namespace HotStuff.Host.Tests.Running;
 public sealed class OwnSnapshotTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_state_machine_without_entries_restarts_from_its_own_snapshot_on_a_new_chain()
     {
         using var directory = new TemporaryDirectory();

@@ -2,6 +2,7 @@ namespace HotStuff.Host.Tests.Running;
 
 /// <summary>Commands against a cluster that keeps running.</summary>
 [Collection(RunningCluster.Name)]
+[Trait("Run", "long")]
 public sealed class RunningClusterTests(ClusterUnderTest cluster)
 {
     [Fact]

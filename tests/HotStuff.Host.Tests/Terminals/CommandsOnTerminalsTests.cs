@@ -10,6 +10,7 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [TerminalFact]
+    [Trait("Run", "long")]
     public Task Simulations_run_on_a_terminal() => Simulations_run_on_a_terminal_of_any_size(80, 24);
 
     [TerminalTheory]

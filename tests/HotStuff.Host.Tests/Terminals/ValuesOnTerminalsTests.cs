@@ -4,6 +4,7 @@ namespace HotStuff.Host.Tests.Terminals;
 
 /// <summary>The store of a cluster, seen from a terminal.</summary>
 [Collection(RunningCluster.Name)]
+[Trait("Run", "long")]
 public sealed class ValuesOnTerminalsTests(ClusterUnderTest cluster)
 {
     [TerminalFact]
