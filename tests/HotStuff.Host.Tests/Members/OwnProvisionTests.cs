@@ -70,7 +70,7 @@ public sealed class OwnProvisionTests : IDisposable
 
         var result = await ProvisionAsync("alpha", "--fingerprint", fingerprint, "--fingerprint", fingerprint[..^1]);
 
-        Assert.Contains("the members have different files", result.FailedWith(1), StringComparison.Ordinal);
+        Assert.Contains("allowed: the whole fingerprint", result.FailedWith(2), StringComparison.Ordinal);
         (await ProvisionAsync("alpha", "--fingerprint", fingerprint.Replace('-', ' ').ToLowerInvariant())).Succeeded();
     }
 

@@ -11,11 +11,13 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
 
     private readonly List<string> _asked = [];
+    private bool _mustBePublic;
 
     /// <summary>Reads an owner-only file, and requires its format version.</summary>
     public static JsonFields LoadSecret(string path, int maxBytes, int version)
     {
         var fields = Parse(path, ConfigurationFile.Read(path, maxBytes, secret: true));
+        fields._mustBePublic = false;
         fields.Integer("version", version, version);
         return fields;
     }
@@ -29,16 +31,16 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
                 throw new ConfigurationProblemException(
                     $"{file}: the file holds {Describe(document.RootElement)}; allowed: one JSON object");
             ReadAllTexts(json.Span);
-            return new JsonFields(file, "", document.RootElement.Clone());
+            return new JsonFields(file, "", document.RootElement.Clone()) { _mustBePublic = true };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new ConfigurationProblemException($"{file}: the file is not JSON: {e.Message.ReplaceLineEndings(" ")}", e);
+            throw new ConfigurationProblemException($"{file}: the file is not JSON: {JsonErrors.Describe(json.Span, e)}", e);
         }
     }
 
     public ConfigurationProblemException Problem(string key, string given, string allowed) =>
-        ConfigurationProblemException.Of(file, prefix + key, given, allowed);
+        ExposedSecret() ?? ConfigurationProblemException.Of(file, prefix + key, given, allowed);
 
     public int Integer(string key, int min, int max)
     {
@@ -146,7 +148,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         foreach (var property in element.EnumerateObject())
         {
             if (!_asked.Contains(property.Name, StringComparer.Ordinal))
-                throw Problem(GivenText.Shown(property.Name), "not a known key", string.Join(", ", _asked));
+                throw Problem(GivenText.Shown(property.Name), "not a known key", string.Join(", ", _asked.Distinct(StringComparer.Ordinal)));
         }
     }
 
@@ -185,6 +187,12 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         _asked.Add(key);
         return element.TryGetProperty(key, out var value)
             ? value
-            : throw new ConfigurationProblemException($"{file}: {prefix}{key} is missing");
+            : throw ExposedSecret() ?? new ConfigurationProblemException($"{file}: {prefix}{key} is missing");
     }
+
+    private ConfigurationProblemException? ExposedSecret() =>
+        _mustBePublic && element.EnumerateObject().Any(property => SecretFiles.IsSecretField(property.Name))
+            ? new($"{file}: the file holds a private key; allowed: a public file. "
+                + "If its owner has sent it to anybody, it is no longer secret, and the owner must create new keys")
+            : null;
 }

@@ -16,6 +16,8 @@ internal static class SecretFiles
             throw new IOException("it holds a private key or a token, and these are never overwritten");
     }
 
+    public static bool IsSecretField(string name) => name.EndsWith("secret", StringComparison.OrdinalIgnoreCase);
+
     private static bool HoldsSecret(string path)
     {
         var head = new byte[HeadBytes];
@@ -46,7 +48,7 @@ internal static class SecretFiles
         while (reader.Read())
         {
             if (reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 }
-                && reader.GetString()!.EndsWith("secret", StringComparison.OrdinalIgnoreCase))
+                && IsSecretField(reader.GetString()!))
             {
                 return true;
             }

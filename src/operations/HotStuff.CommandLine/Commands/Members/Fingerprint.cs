@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Numerics;
 using System.Security.Cryptography;
 
@@ -24,8 +25,30 @@ internal static class Fingerprint
         return string.Join('-', characters.Chunk(GroupLength).Select(group => new string(group)));
     }
 
-    /// <summary>Compares all characters, but ignores case, spaces and hyphens.</summary>
-    public static bool AreEqual(string one, string other) => Bare(one).Equals(Bare(other), StringComparison.OrdinalIgnoreCase);
+    /// <summary>Requires that typed text is the fingerprint of a genesis file, or the digest of an epoch file.</summary>
+    /// <exception cref="ProblemException">The text is malformed, or differs.</exception>
+    public static void Require(string file, string actual, string typed)
+    {
+        var (expected, given) = (Normalized(actual), Normalized(typed));
+        var isGrouped = expected.Length == Groups * GroupLength;
+        var (name, alphabet, form) = isGrouped
+            ? ("fingerprint", Alphabet, $"{Groups} groups of {GroupLength} characters")
+            : ("digest", Alphabet[..16], $"{expected.Length} hexadecimal digits");
+        var slip = given.AsSpan().IndexOfAnyExcept(alphabet) is >= 0 and var stray ? $"the character '{given[stray]}'"
+            : given.Length != expected.Length ? $"{given.Length} characters"
+            : null;
+        if (slip is not null)
+            throw ProblemException.Usage($"--fingerprint is '{typed}', which has {slip}; allowed: the whole {name} of {file}, {form}");
+        if (given.AsSpan().CommonPrefixLength(expected) is var same && same < expected.Length)
+        {
+            var place = isGrouped ? $"group {(same / GroupLength) + 1}" : $"digit {same + 1}";
+            throw new ProblemException($"{file} has the {name} {actual}, not {typed}. The first difference is in {place}: "
+                + "ask for it again. Unless it was misheard or mistyped, the members have different files");
+        }
+    }
 
-    private static string Bare(string text) => string.Concat(text.Where(c => c is not (' ' or '-')));
+    // Pasted text can have any kind of space or dash, and invisible characters.
+    private static string Normalized(string text) => string.Concat(text.ToUpperInvariant()
+        .Where(c => !char.IsWhiteSpace(c) && char.GetUnicodeCategory(c) is not (UnicodeCategory.DashPunctuation or UnicodeCategory.Format)))
+        .Replace('O', '0').Replace('I', '1').Replace('L', '1');
 }

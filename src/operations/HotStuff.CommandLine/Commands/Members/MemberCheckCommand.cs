@@ -52,6 +52,12 @@ internal sealed class MemberCheckCommand : HostCommand
             seat = offer.SeatOf(file, own.Member);
         }
 
+        if (own.SetAsideOtherKey(keyFile, offer.Terms.ChainId, seat.Replica) is { } aside)
+        {
+            Console.Error.WriteLine($"warning: {keyFile} was for another chain or replica, and is now {aside}. "
+                + "If a node uses that file, give it the new path");
+        }
+
         own.SaveReplicaKey(keyFile, offer.Terms, seat);
         Console.Out.WriteLine($"{file}: has your keys, host and ports as you signed them. Its terms:");
         foreach (var line in new OfferText(offer, own.Member, seat.Replica).Lines())

@@ -65,9 +65,6 @@ internal sealed class MemberKey
     {
         if (_shareSecret is not null)
         {
-            // A genesis file that is assembled again with other terms has another chain id.
-            if (File.Exists(path) && IsCopy(path, terms.ChainId, validator.Replica))
-                File.Delete(path);
             if (!File.Exists(path))
             {
                 var suite = SignatureSuites.Get(terms.Signatures);
@@ -89,12 +86,29 @@ internal sealed class MemberKey
             throw new ConfigurationProblemException($"{path}: the file has other keys than {validator.Replica}, and is never overwritten");
     }
 
-    /// <summary>Whether the key file has only this key's secrets, for another chain or replica, so that deleting it loses none.</summary>
-    private bool IsCopy(string path, ChainId chain, ReplicaId replica)
+    /// <summary>
+    /// Renames a key file that has this key's secrets for another chain or replica, and returns its new path; otherwise null. A genesis
+    /// file that is assembled again with other terms has another chain id.
+    /// </summary>
+    public string? SetAsideOtherKey(string path, ChainId chain, ReplicaId replica)
     {
+        if (SeatIn(path) is not { } seat || seat == (chain, replica))
+            return null;
+        var aside = Path.Combine(Path.GetDirectoryName(path)!, $"replica-{seat.Replica.Index}.chain-{seat.Chain}.key");
+        File.Move(path, aside, overwrite: SeatIn(aside) == seat);
+        return aside;
+    }
+
+    /// <summary>Null unless the key file has this key's secrets.</summary>
+    private (ChainId Chain, ReplicaId Replica)? SeatIn(string path)
+    {
+        if (_shareSecret is null || !File.Exists(path))
+            return null;
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, ReplicaKeyFile.FileVersion);
-        return (fields.Text("chainId") != chain.Hash.ToString() || fields.Integer("replica", 0, EpochRules.MaxReplica) != replica.Index)
-            && fields.Secret("identitySecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(IdentitySecret)
-            && fields.Secret("shareSecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(_shareSecret);
+        var chain = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size)));
+        return fields.Secret("identitySecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(IdentitySecret)
+            && fields.Secret("shareSecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(_shareSecret)
+                ? (chain, new ReplicaId(fields.Integer("replica", 0, EpochRules.MaxReplica)))
+                : null;
     }
 }

@@ -43,8 +43,8 @@ internal sealed class OwnReplicaOptions
             throw ProblemException.Usage($"{epochFile} and {genesisFile} belong to different chains");
 
         var (file, offer) = next is null ? (genesisFile, founding) : (epochFile, ChainOffer.Of(next));
-        if (arguments.GetValue(_fingerprints)?.FirstOrDefault(given => !Fingerprint.AreEqual(given, offer.Fingerprint)) is { } other)
-            throw new ProblemException($"{file} has the fingerprint {offer.Fingerprint}, not {other}; the members have different files");
+        foreach (var typed in arguments.GetValue(_fingerprints) ?? [])
+            Fingerprint.Require(file!, offer.Fingerprint, typed);
 
         var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, genesis.Signatures);
         var validator = offer.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
