@@ -71,8 +71,7 @@ public sealed class AuctionsWebTests : IDisposable
 
         string[] inspect = ["inspect", .. backup, "--program", Program];
         Assert.Matches("refused +NoSuchLot", (await HotStuffProcess.RunAsync([.. inspect, "refusals", "-n", "5"])).Succeeded());
-        (await HotStuffProcess.RunAsync([.. inspect, "--export", _folder.File("rows")])).Succeeded();
-        var row = JsonNode.Parse(Assert.Single(await File.ReadAllLinesAsync(_folder.File("rows"))))!;
+        var row = JsonNode.Parse((await HotStuffProcess.RunAsync([.. inspect, "--export", "-"])).Succeeded())!;
         Assert.Equal($"lots {lot} true", $"{row["table"]} {row["key"]} {row["row"]!["isClosed"]}");
 
         string[] chain = ["--data", _folder.File("data"), "--genesis", _folder.File("genesis.json")];

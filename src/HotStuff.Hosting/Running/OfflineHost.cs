@@ -15,25 +15,32 @@ internal static class OfflineHost
     public static void AddIfAsked(IServiceCollection services)
     {
         if (Environment.GetEnvironmentVariable(RehearsalPlan.Variable) is { Length: > 0 } rehearsal)
-            Add(machine => RehearsalPlan.Load(rehearsal).Run(machine));
+            Add((machine, progress) => RehearsalPlan.Load(rehearsal).Run(machine));
         else if (Environment.GetEnvironmentVariable(OfflinePlan.Variable) is { Length: > 0 } plan)
-            Add(machine => OfflinePlan.RunFile(plan, machine));
+            Add((machine, progress) => OfflinePlan.RunFile(plan, machine, progress));
 
-        void Add(Action<IStateMachine> work) =>
+        void Add(Action<IStateMachine, WorkProgress> work) =>
             services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => Run(provider, work)));
     }
 
-    private static ReplicaService Run(IServiceProvider provider, Action<IStateMachine> work)
+    private static ReplicaService Run(IServiceProvider provider, Action<IStateMachine, WorkProgress> work)
     {
         var replica = provider.GetService<ReplicaService>();
+        var hasChannel = Environment.GetEnvironmentVariable(ProgramChannel.Variable) is not null;
+        using var orphaned = new CancellationTokenSource();
+        if (hasChannel)
+            ParentPipe.Watch(orphaned);
+        var progress = hasChannel
+            ? new WorkProgress(line => Console.Error.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
+            : WorkProgress.None;
         try
         {
-            work(replica?.StateMachine() ?? throw new SettingsException("this program has a client, and no replica"));
+            work(replica?.StateMachine() ?? throw new SettingsException("this program has a client, and no replica"), progress);
             Environment.Exit(0);
         }
-        catch (Exception problem) when (problem is HotStuffException or IOException or UnauthorizedAccessException)
+        catch (Exception problem) when (problem is HotStuffException || FileErrors.Is(problem) || orphaned.IsCancellationRequested)
         {
-            Console.Error.WriteLine(problem.Message);
+            Console.Error.WriteLine((hasChannel ? ProgramChannel.Failure : "") + FileErrors.Describe(problem));
             Environment.Exit(1);
         }
 

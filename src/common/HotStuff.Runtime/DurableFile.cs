@@ -42,7 +42,7 @@ internal static class DurableFile
             file.Write(content);
             Flush(file.SafeFileHandle);
         }
-        catch (IOException)
+        catch (Exception problem) when (FileErrors.Is(problem))
         {
             // Windows cannot delete an open file.
             file.Close();

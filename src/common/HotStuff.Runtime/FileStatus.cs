@@ -53,6 +53,15 @@ internal static class FileStatus
     public static bool IsOfRoot(string path) =>
         OperatingSystem.IsLinux() && BinaryPrimitives.ReadUInt32LittleEndian(Read(path).AsSpan(OwnerAt)) == 0;
 
+    /// <summary>The owner of a file, or of a link itself. Null for a missing file, and on other systems than Linux.</summary>
+    public static uint? OwnerOf(string path)
+    {
+        var status = new byte[ResultBytes];
+        return OperatingSystem.IsLinux() && ReadStatus(CurrentDirectory, path, NoFollow, TypeOwnerNumberAndBirth, status) == 0
+            ? BitConverter.ToUInt32(status, OwnerAt)
+            : null;
+    }
+
     private static byte[] Read(string path)
     {
         var status = new byte[ResultBytes];

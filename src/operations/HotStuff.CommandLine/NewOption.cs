@@ -102,6 +102,10 @@ internal static class NewOption
     public static Option<string?> OptionalText(string name, string description, string helpName) =>
         Checked(new Option<string?>(name) { Description = description, HelpName = helpName });
 
+    /// <summary>A file for <see cref="CommandFiles"/>, which may be <c>-</c>.</summary>
+    public static Option<string?> FileOrPipe(string name, string description) =>
+        Checked(new Option<string?>(name) { Description = description, HelpName = "FILE" }, allowsDash: true);
+
     /// <summary>An option that may be repeated, with one value each time.</summary>
     public static Option<string[]> RepeatableText(string name, string description, string helpName) =>
         Checked(new Option<string[]>(name) { Description = description, HelpName = helpName });
@@ -115,7 +119,7 @@ internal static class NewOption
         arguments.IsGiven(option) ? arguments.GetValue(option) : default;
 
     /// <summary>Rejects paths that the shell did not expand, such as <c>--data=~/data</c>.</summary>
-    private static Option<T> Checked<T>(Option<T> option)
+    private static Option<T> Checked<T>(Option<T> option, bool allowsDash = false)
     {
         if (option.HelpName is "FILE" or "DIR")
         {
@@ -123,7 +127,7 @@ internal static class NewOption
             {
                 foreach (var path in result.Tokens)
                 {
-                    if (PathNames.Problem(path.Value) is { } problem)
+                    if (!(allowsDash && path.Value == "-") && PathNames.Problem(path.Value) is { } problem)
                         result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed: a literal path");
                 }
             });

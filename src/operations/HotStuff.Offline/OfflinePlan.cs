@@ -16,12 +16,18 @@ internal abstract record OfflinePlan(string GenesisFile)
     /// </summary>
     public const string Variable = "HOTSTUFF__OFFLINE_FILE";
 
+    [JsonIgnore]
+    public WorkProgress Progress { get; init; } = WorkProgress.None;
+
     /// <summary>The file in which a program leaves the result of <see cref="Run"/>. Its own output may contain anything.</summary>
     public static string ReportFileOf(string planFile) => planFile + ".report";
 
     /// <summary>Runs in the service's program.</summary>
-    public static void RunFile(string planFile, IStateMachine machine) =>
-        File.WriteAllText(ReportFileOf(planFile), JsonSerializer.Deserialize<OfflinePlan>(File.ReadAllBytes(planFile))!.Run(machine));
+    public static void RunFile(string planFile, IStateMachine machine, WorkProgress progress)
+    {
+        var plan = JsonSerializer.Deserialize<OfflinePlan>(File.ReadAllBytes(planFile))! with { Progress = progress };
+        File.WriteAllText(ReportFileOf(planFile), plan.Run(machine));
+    }
 
     public void Save(string planFile) => File.WriteAllBytes(planFile, JsonSerializer.SerializeToUtf8Bytes(this));
 

@@ -15,7 +15,7 @@ internal sealed class OfflineState : IDisposable
 
     private readonly string _directory;
     private readonly ChainId _chain;
-    private DirectoryInfo? _scratch;
+    private ScratchDirectory? _scratch;
     private IEntryDatabase? _entries;
 
     /// <summary>Opens a data directory. The state is initial until <see cref="RestoreOldest"/>.</summary>
@@ -35,6 +35,8 @@ internal sealed class OfflineState : IDisposable
     public KnownEpochs Epochs { get; }
 
     public ReplicatedState State { get; }
+
+    public WorkProgress Progress { get; init; } = WorkProgress.None;
 
     /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
@@ -58,17 +60,20 @@ internal sealed class OfflineState : IDisposable
     /// <summary>Verifies a backup, unpacks it into a temporary directory, and executes its blocks.</summary>
     /// <remarks>The state is the one that a restored chain would have, or with <paramref name="onlyCommitted"/> a proven one.</remarks>
     /// <exception cref="HotStuffException">The backup is invalid, or needs a later version of the state machine.</exception>
-    public static OfflineState OfBackup(Genesis genesis, string file, IStateMachine machine, bool onlyCommitted = false)
+    public static OfflineState OfBackup(
+        Genesis genesis, string file, IStateMachine machine, WorkProgress? progress = null, bool onlyCommitted = false)
     {
+        progress ??= WorkProgress.None;
         using var stream = File.OpenRead(file);
         var backup = new Backup(stream, file, genesis);
         RequireVersion(backup.Epochs.Latest, machine);
-        var scratch = Directory.CreateTempSubdirectory("hotstuff-backup-");
+        var scratch = ScratchDirectory.Create();
         OfflineState? offline = null;
         try
         {
-            new Restoration(backup).Into(scratch.FullName, genesis);
-            offline = new OfflineState(genesis, scratch.FullName, machine);
+            var data = scratch.PathOf("data");
+            new Restoration(backup) { Progress = bytes => progress.Bytes("unpacked", bytes, backup.Length) }.Into(data, genesis);
+            offline = new OfflineState(genesis, data, machine) { Progress = progress };
             if (!onlyCommitted && backup.Head != backup.Committed)
                 offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);
             offline.RestoreOldest();
@@ -79,7 +84,7 @@ internal sealed class OfflineState : IDisposable
         catch
         {
             offline?.Dispose();
-            scratch.Delete(recursive: true);
+            scratch.Dispose();
             throw;
         }
     }
@@ -90,20 +95,27 @@ internal sealed class OfflineState : IDisposable
         if (Store.OldestHeight <= Height.Genesis.Next)
             return;
         var disk = new RocksDisk(Path.Combine(_directory, "state"), CacheBytes);
-        var oldest = Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height.Next >= Store.OldestHeight)?.Manifest;
-        using var snapshot = (oldest is null ? null : Store.Snapshots.Open(oldest.Digest))
+        var oldest = Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height.Next >= Store.OldestHeight)?.Manifest
             ?? throw new StoreException($"{_directory} has neither all blocks nor a snapshot");
-        var name = Checkpoints.NameOf(oldest!.Height, oldest.Block);
+        using var snapshot = new SnapshotStream(ReadChunk, oldest, start: 0);
+        var name = Checkpoints.NameOf(oldest.Height, oldest.Block);
         _entries = disk.Has(name) ? disk.OpenToRead(name) : null;
         // Changes stay in the overlay, which is never written to disk.
         State.Restore(snapshot, _chain, _ => (State.Stored ?? throw new InvalidDataException("The state machine needs an IStateStore."))
             .Store.Entries = new OverlayEntries(_entries ?? throw new StoreException($"{_directory} lacks state/{name}"), _ => { }));
+
+        ReadOnlyMemory<byte>? ReadChunk(int index)
+        {
+            Progress.Bytes("loaded", oldest.StartOf(index), oldest.Size);
+            return Store.Snapshots.ReadChunk(oldest.Digest, index) is { } bytes ? bytes : default(ReadOnlyMemory<byte>?);
+        }
     }
 
     public void ExecuteAll()
     {
         while (State.Height < Store.CommittedHeight)
         {
+            Progress.Count("executed", "blocks", State.Height.Number, Store.CommittedHeight.Number);
             State.Execute(Store.FindCommitted(State.Height.Next)
                 ?? throw new StoreException($"{_directory} lacks the block at height {State.Height.Next.Number}"));
             if (State.IsSnapshotDue)
@@ -115,6 +127,6 @@ internal sealed class OfflineState : IDisposable
     {
         _entries?.Dispose();
         Store.Dispose();
-        _scratch?.Delete(recursive: true);
+        _scratch?.Dispose();
     }
 }

@@ -16,6 +16,6 @@ internal static class RestoredStore
     public static void RequireFinished(string directory)
     {
         if (Directory.Exists(Path.Combine(directory, Staging)))
-            throw new StoreException($"{directory} holds an unfinished restore: empty the directory, and run hotstuff restore again");
+            throw new StoreException($"{directory} holds an unfinished restore: run hotstuff restore again");
     }
 }

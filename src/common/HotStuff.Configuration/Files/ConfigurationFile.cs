@@ -179,16 +179,6 @@ internal static class ConfigurationFile
         }
     }
 
-    /// <summary>Explains a file error. .NET reports an attempt to open a directory as denied access.</summary>
-    public static string WhyNot(string path, Exception problem) => problem switch
-    {
-        FileNotFoundException or DirectoryNotFoundException => "there is no such file",
-        _ when Directory.Exists(path) => "it is a directory; allowed: a file",
-        UnauthorizedAccessException =>
-            $"permission denied for user {Environment.UserName}; check the owner and mode of the file and its directories",
-        _ => problem.Message.ReplaceLineEndings(" "),
-    };
-
     private static void Try(string path, string verb, Action action) => Try(path, verb, () =>
     {
         action();
@@ -204,7 +194,7 @@ internal static class ConfigurationFile
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException
             or FormatException)
         {
-            throw new ConfigurationProblemException($"{path}: cannot {verb} the file: {WhyNot(path, e)}", e);
+            throw new ConfigurationProblemException($"{path}: cannot {verb} the file: {FileErrors.CauseOf(path, e)}", e);
         }
     }
 }

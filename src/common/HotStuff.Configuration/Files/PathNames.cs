@@ -10,6 +10,7 @@ internal static class PathNames
     public static string? Problem(string path)
     {
         var problem = path.StartsWith('~') ? "whose ~ only a shell expands"
+            : path == "-" ? "which does not stand for standard input or output here"
             : path.Split('/', '\\').Any(IsVariable) ? "whose variable only a shell expands"
             : IsQuoted(path) ? "whose quotes would be part of the name"
             : HasNewSemicolon(path) ? "whose semicolon would be part of the name"

@@ -34,7 +34,7 @@ public sealed class KeyLock : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw new ConfigurationProblemException($"{keyFile}: cannot lock the file: {ConfigurationFile.WhyNot(keyFile, e)}", e);
+            throw new ConfigurationProblemException($"{keyFile}: cannot lock the file: {FileErrors.CauseOf(keyFile, e)}", e);
         }
     }
 

@@ -4,7 +4,7 @@ using HotStuff.Offline;
 namespace HotStuff.CommandLine;
 
 /// <summary><c>hotstuff audit</c>: verifies archives offline, and optionally executes their commands again.</summary>
-internal sealed class AuditCommand : HostCommand
+internal sealed class AuditCommand : FileCommand
 {
     private readonly Argument<string[]> _archives = new("DIR")
     {
@@ -18,10 +18,12 @@ internal sealed class AuditCommand : HostCommand
 
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "Executes the commands with the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("Executes the commands with this built-in state machine");
-    private readonly Option<string?> _export = NewOption.OptionalText(
-        "--export", "Writes each command with time, caller and result to a new file, as JSON Lines", "FILE");
+    private readonly Option<string?> _export = NewOption.FileOrPipe(
+        "--export", "Writes each command with time, caller and result to a new file, as JSON Lines; - for standard output");
 
-    private readonly Option<string?> _backup = NewOption.OptionalText("--backup", "Begins at this backup instead of at genesis", "FILE");
+    private readonly Option<string?> _backup = NewOption.FileOrPipe(
+        "--backup", "Begins at this backup instead of at genesis; - for standard input");
+
     private readonly Option<long?> _minHeight = NewOption.OptionalHeight("--min-height", "Fails unless the archive reaches this height");
 
     public AuditCommand()
@@ -37,7 +39,7 @@ internal sealed class AuditCommand : HostCommand
         "hotstuff audit ./cold ./archive --genesis genesis.json --program Shop.dll --export commands.jsonl",
     ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
@@ -45,22 +47,22 @@ internal sealed class AuditCommand : HostCommand
             throw ProblemException.Usage("--program cannot be combined with --key-value or --machine");
         if (arguments.GetValue(_export) is not null && program is null && machine is null)
             throw ProblemException.Usage("--export needs --program, --key-value or --machine, because results come from execution");
+        var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
         var archives = arguments.GetRequiredValue(_archives);
         if (Array.Find(archives, archive => !Directory.Exists(archive)) is { } missing)
             throw ProblemException.Usage($"there is no directory '{missing}'; allowed: a replica's hotstuff.archive-directory, or a copy");
-        var plan = new AuditPlan(Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Array.ConvertAll(archives, Path.GetFullPath))
+        var plan = new AuditPlan(files.GenesisFile(arguments.GetRequiredValue(_genesis)), Array.ConvertAll(archives, Path.GetFullPath))
         {
-            BackupFile = FullPathOf(_backup),
-            ExportFile = FullPathOf(_export),
+            ExportFile = export,
+            BackupFile = arguments.GetValue(_backup) is { } backup ? Path.GetFullPath(await files.BackupAsync(backup)) : null,
             MinHeight = arguments.GetValue(_minHeight) ?? 0,
+            Progress = files.Progress,
         };
-        Crypto.Genesis.Load(plan.GenesisFile);
-        Console.Out.Write(program is not null
-            ? await program.RunAsync(plan, cancellationToken)
-            : await Task.Run(() => machine is null ? plan.Verify() : plan.Run(BuiltInMachines.Create(machine)))
-                .WaitAsync(cancellationToken));
+        var report = program is not null ? await program.RunAsync(plan, cancellationToken)
+            : machine is not null ? plan.Run(BuiltInMachines.Create(machine))
+            : plan.Verify();
+        await files.DeliverAsync();
+        files.Report(report.TrimEnd());
         return ExitCode.Ok;
-
-        string? FullPathOf(Option<string?> option) => arguments.GetValue(option) is { } given ? Path.GetFullPath(given) : null;
     }
 }

@@ -8,9 +8,9 @@ using HotStuff.StateMachine;
 namespace HotStuff.CommandLine;
 
 /// <summary><c>hotstuff inspect</c>: the views of <c>pbm inspect</c> on a backup, and their export.</summary>
-internal sealed class InspectCommand : HostCommand
+internal sealed class InspectCommand : FileCommand
 {
-    private readonly Argument<string> _backup = new("BACKUP") { Description = "A file that 'hotstuff backup' has written" };
+    private readonly Argument<string> _backup = new("BACKUP") { Description = "A file from 'hotstuff backup'; - for standard input" };
 
     // A variadic argument captures unknown options, so the view's options pass through.
     private readonly Argument<string[]> _view = new("VIEW")
@@ -26,8 +26,8 @@ internal sealed class InspectCommand : HostCommand
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "The chain runs the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs");
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes the page as JSON");
-    private readonly Option<string?> _export = NewOption.OptionalText(
-        "--export", "Writes all pages of the view to a new file, as JSON Lines; without a view, the rows of all tables", "FILE");
+    private readonly Option<string?> _export = NewOption.FileOrPipe(
+        "--export", "Writes the whole view, or the rows of all tables, to a new file as JSON Lines; - for standard output");
 
     public InspectCommand()
         : base("inspect", "Verifies a backup offline, and lists or exports its tables, timers, changes, blocks and refusals.")
@@ -44,29 +44,35 @@ internal sealed class InspectCommand : HostCommand
         "hotstuff inspect store.backup --key-value rows entries -k greeting",
     ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
         if (program is null == machine is null)
             throw ProblemException.Usage("name the chain's state machine with either --program FILE, --key-value or --machine NAME");
         var backup = arguments.GetRequiredValue(_backup);
-        if (!File.Exists(backup))
+        if (backup != "-" && !Path.Exists(backup))
             throw ProblemException.Usage($"there is no backup file '{backup}'; to inspect a running replica, use 'hotstuff pbm inspect'");
-        var (genesis, words) = (Path.GetFullPath(arguments.GetRequiredValue(_genesis)), arguments.GetValue(_view) ?? []);
-        Crypto.Genesis.Load(genesis);
-
-        if (arguments.GetValue(_export) is { } export)
+        var words = arguments.GetValue(_view) ?? [];
+        var request = words is [] && arguments.IsGiven(_export) ? null : RequestOf(words);
+        var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
+        var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
+        backup = Path.GetFullPath(await files.BackupAsync(backup));
+        OfflinePlan plan = export is null
+            ? new InspectionPlan(genesis, backup, request!)
+            : new ExportPlan(genesis, backup, request, export);
+        var report = program is not null
+            ? await program.RunAsync(plan, cancellationToken)
+            : (plan with { Progress = files.Progress }).Run(BuiltInMachines.Create(machine));
+        if (export is not null)
         {
-            var plan = new ExportPlan(genesis, Path.GetFullPath(backup), words is [] ? null : RequestOf(words), Path.GetFullPath(export));
-            Console.Out.WriteLine(await RunAsync(plan, program, machine, cancellationToken));
+            await files.DeliverAsync();
+            files.Report(report);
             return ExitCode.Ok;
         }
 
-        var request = RequestOf(words);
-        var report = await RunAsync(new InspectionPlan(genesis, Path.GetFullPath(backup), request), program, machine, cancellationToken);
         var page = JsonNode.Parse(report, documentOptions: new() { MaxDepth = Shown.MaxDepth })!;
-        OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request, page), arguments.GetValue(_json));
+        OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request!, page), arguments.GetValue(_json));
         return ExitCode.Ok;
     }
 
@@ -82,8 +88,4 @@ internal sealed class InspectCommand : HostCommand
             throw ProblemException.Usage(problem.Message);
         }
     }
-
-    private static Task<string> RunAsync(OfflinePlan plan, ServiceProgram? program, string? machine, CancellationToken cancellation) =>
-        program?.RunAsync(plan, cancellation)
-        ?? Task.Run(() => plan.Run(BuiltInMachines.Create(machine)), cancellation).WaitAsync(cancellation);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Cluster;
 using HotStuff.Hosting;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 using HotStuff.Signer;
 
 namespace HotStuff.CommandLine;

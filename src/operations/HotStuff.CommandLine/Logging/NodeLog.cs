@@ -100,7 +100,7 @@ internal static class NodeLog
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             throw new SettingsException(
-                $"hotstuff.log-file.path is '{path}', which cannot be written: {ConfigurationFile.WhyNot(path, problem)}", problem);
+                $"hotstuff.log-file.path is '{path}', which cannot be written: {FileErrors.CauseOf(path, problem)}", problem);
         }
 
         // Other console output belongs in the log too.

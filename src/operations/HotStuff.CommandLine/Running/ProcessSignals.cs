@@ -7,6 +7,8 @@ namespace HotStuff.CommandLine;
 internal static partial class ProcessSignals
 {
     private const int SigTerm = 15;
+    private const int SigFileSize = 25;
+    private const nint Ignore = 1;
 
     // These two signals have different numbers on BSD systems.
     private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
@@ -25,6 +27,13 @@ internal static partial class ProcessSignals
     {
         if (!OperatingSystem.IsWindows())
             _ = SetSession();
+    }
+
+    /// <summary>Makes a write beyond <c>ulimit -f</c> fail, instead of killing this process or its children.</summary>
+    public static void SurviveFileSizeLimit()
+    {
+        if (!OperatingSystem.IsWindows())
+            _ = SetHandler(SigFileSize, Ignore);
     }
 
     /// <summary>Suspends the process until <see cref="Thaw"/>. Unavailable on Windows.</summary>
@@ -53,4 +62,8 @@ internal static partial class ProcessSignals
     [LibraryImport("libc", EntryPoint = "setsid", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SetSession();
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint SetHandler(int signal, nint handler);
 }

@@ -1,12 +1,15 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using HotStuff.Offline;
+using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
 /// <summary>A service's own program, which runs its state machine on files in a process of its own, without starting its replica.</summary>
 internal sealed class ServiceProgram
 {
+    private const int MaxLines = 1000;
+
     /// <exception cref="ProblemException">There is no such file.</exception>
     public ServiceProgram(string path) => FullPath = File.Exists(path)
         ? Path.GetFullPath(path)
@@ -18,27 +21,20 @@ internal sealed class ServiceProgram
     /// <exception cref="ProblemException">The program failed.</exception>
     public async Task<string> RunAsync(OfflinePlan plan, CancellationToken cancellation)
     {
-        var folder = Directory.CreateTempSubdirectory("hotstuff-plan-");
-        try
-        {
-            var planFile = Path.Combine(folder.FullName, "plan.json");
-            plan.Save(planFile);
-            var (exitCode, lines) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
-            if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
-                return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
-            throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsAboutUnknownSetting)
-                ? $"{FullPath} cannot run offline: name the service's program, built with this version of HotStuff.Hosting"
-                : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure(exitCode, lines)));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        using var folder = ScratchDirectory.Create();
+        var planFile = folder.PathOf("plan.json");
+        plan.Save(planFile);
+        var (exitCode, lines) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
+        if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
+            return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
+        throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsAboutUnknownSetting)
+            ? $"{FullPath} cannot run offline: name the service's program, built with this version of HotStuff.Hosting"
+            : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure()));
 
         static bool IsAboutUnknownSetting(string line) => line.Contains("offline-file", StringComparison.OrdinalIgnoreCase)
             || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase);
 
-        string Failure(int exitCode, string[] lines) => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}";
+        string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}";
     }
 
     /// <summary>Runs the program in the folder of the plan. Returns the lines of its standard error, then those of its output.</summary>
@@ -55,12 +51,33 @@ internal sealed class ServiceProgram
         start.Environment["DOTNET_CONTENTROOT"] = Path.GetDirectoryName(FullPath);
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
+        start.Environment[ProgramChannel.Variable] = "1";
+        start.RedirectStandardInput = true;
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
-        var (output, errors) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
-        await process.WaitForExitAsync(cancellation);
-        return (process.ExitCode,
-            $"{await errors}\n{await output}".Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
+        var (output, errors) = (ReadAsync(process.StandardOutput, cancellation), ReadAsync(process.StandardError, cancellation));
+        // Its files can be removed only after it has exited.
+        await process.WaitForExitAsync(CancellationToken.None);
+        cancellation.ThrowIfCancellationRequested();
+        return (process.ExitCode, [.. await errors, .. await output]);
+    }
+
+    /// <summary>Shows the progress, and returns the first other lines. The reason for a failure comes before them.</summary>
+    private static async Task<List<string>> ReadAsync(StreamReader reader, CancellationToken cancellation)
+    {
+        List<string> lines = [];
+        string? failure = null;
+        while (await reader.ReadLineAsync(cancellation) is { } line)
+        {
+            if (ProgramChannel.After(ProgramChannel.Progress, line) is { } progress)
+                Console.Error.WriteLine(Printable.Of(progress));
+            else if (ProgramChannel.After(ProgramChannel.Failure, line) is { } reason)
+                failure = reason;
+            else if (lines.Count < MaxLines && !string.IsNullOrWhiteSpace(line))
+                lines.Add(line.Trim());
+        }
+
+        return failure is null ? lines : [failure, .. lines];
     }
 
     private Process Start(ProcessStartInfo start)

@@ -37,7 +37,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
         using var restored = BackupFile is null
             ? null
-            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, onlyCommitted: true);
+            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, Progress, onlyCommitted: true);
         var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
         var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
@@ -60,7 +60,11 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         foreach (var handover in EpochChain.TrustedBy(genesis).Since(Epoch.Genesis).Concat(Archives.Count > 1 ? reader.Handovers() : []))
             verifier.Learn(handover);
         foreach (var record in reader.ReadAll())
+        {
             verifier.Take(record);
+            Progress.Count("audited", "blocks", verifier.Proven.Height.Number - start.Height.Number);
+        }
+
         var unproven = verifier.Finish();
         var last = verifier.Proven;
         if (last.Height.Number < MinHeight)

@@ -15,7 +15,7 @@ internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewReq
     {
         // Create the file first, so that a name that is taken does not cost the loading of the backup.
         using var file = new NewFile(ExportFile);
-        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine);
+        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine, Progress);
         using var json = new Utf8JsonWriter(Stream.Null, new() { Encoder = Shown.Compact.Encoder, MaxDepth = Shown.MaxDepth });
         var line = new ArrayBufferWriter<byte>();
         var count = 0L;
@@ -27,7 +27,8 @@ internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewReq
             json.Flush();
             file.Stream.Write(line.WrittenSpan);
             file.Stream.WriteByte((byte)'\n');
-            if (++count % Paging.MaxLimit == 0)
+            Progress.Count("exported", "lines", ++count);
+            if (count % Paging.MaxLimit == 0)
                 file.FlushIfDue();
         }
 

@@ -47,7 +47,7 @@ internal sealed class EpochPalette : ICommandPalette
     {
         var folder = Path.GetDirectoryName(Path.GetFullPath(node.KeyFile))!;
         var path = Path.GetFullPath(name, folder);
-        return Path.GetDirectoryName(path) == folder
+        return Path.GetDirectoryName(path) == folder && name != "-"
             ? path
             : throw CommandProblemException.Usage(
                 $"{FileOperand} is '{name}'; allowed: files in {folder}, beside {Path.GetFileName(node.KeyFile)}");

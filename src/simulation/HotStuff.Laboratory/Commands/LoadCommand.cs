@@ -1,5 +1,6 @@
 using System.CommandLine;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 
 namespace HotStuff.Laboratory;
 

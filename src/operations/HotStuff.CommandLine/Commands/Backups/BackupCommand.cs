@@ -8,9 +8,9 @@ using HotStuff.Storage;
 namespace HotStuff.CommandLine;
 
 /// <summary><c>hotstuff backup</c>: writes a backup of a running chain, or verifies one.</summary>
-internal sealed class BackupCommand : HostCommand
+internal sealed class BackupCommand : FileCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The backup to write, which must not exist" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The backup to write, which must not exist; - for a pipe" };
     private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _key = NewOption.OptionalText(
         "--key", "A replica's key file, which proves the right to read everything; with --dir, one of that cluster's", "FILE");
@@ -39,23 +39,24 @@ internal sealed class BackupCommand : HostCommand
         "hotstuff backup monday.backup --genesis genesis.json --verify",
     ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         var (path, options) = (arguments.GetRequiredValue(_file), _current.Read(arguments));
         if (arguments.GetValue(_verify))
         {
+            path = await files.BackupAsync(path);
             await using var stream = File.OpenRead(path);
-            Console.Out.WriteLine($"{path} is valid: {Verify(stream, path, options.Genesis, cancellationToken)}");
+            files.Report($"{path} is valid: {Verify(stream, path, options.Genesis, files.Progress)}");
             return ExitCode.Ok;
         }
 
         if (arguments.GetValue(_key) is not null && arguments.GetValue(_clientKey) is not null)
             throw ProblemException.Usage("--key cannot be combined with --client-key");
+        path = await files.OutputAsync(path, isBinary: true);
         using var client = arguments.GetValue(_clientKey) is { } clientFile ? ClientKey.Load(clientFile) : null;
         using var replica = client is null ? await LoadReplicaKeyAsync(arguments, options, cancellationToken) : null;
         var key = replica is not null ? BackupKey.Of(replica) : new BackupKey(client!.PublicKey, statement => client.Sign(statement));
         using var file = new NewFile(path);
-        var text = new BackupText("written");
         var writer = new BackupWriter(options, key, file.Stream)
         {
             From = arguments.GetValue(_from) is { } index ? new ReplicaId(index) : null,
@@ -63,26 +64,22 @@ internal sealed class BackupCommand : HostCommand
             Progress = (bytes, total) =>
             {
                 file.FlushIfDue();
-                text.ShowProgress(bytes, total);
+                files.Progress.Bytes("written", bytes, total);
             },
         };
         await writer.WriteAsync(cancellationToken);
-        var description = Verify(file.Stream, path, options.Genesis, cancellationToken);
+        var description = Verify(file.Stream, path, options.Genesis, files.Progress);
         file.Complete();
-        Console.Out.WriteLine($"{path}: {description}");
+        await files.DeliverAsync();
+        files.Report($"{path}: {description}");
         return ExitCode.Ok;
     }
 
-    private static string Verify(Stream stream, string path, Genesis genesis, CancellationToken cancellation)
+    private static string Verify(Stream stream, string path, Genesis genesis, WorkProgress progress)
     {
         var backup = new Backup(stream, path, genesis);
-        var text = new BackupText("verified");
         foreach (var record in backup.ReadState())
-        {
-            cancellation.ThrowIfCancellationRequested();
-            text.ShowProgress(record.Next, backup.Length);
-        }
-
+            progress.Bytes("verified", record.Next, backup.Length);
         return BackupText.Describe(backup);
     }
 

@@ -17,6 +17,8 @@ internal sealed class ClientKeyCommand : HostCommand
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var file = arguments.GetRequiredValue(_file);
+        if (PathNames.Problem(file) is { } problem)
+            throw ProblemException.Usage($"FILE is '{file}', {problem}; allowed: a literal path");
         using var key = ClientKey.Create(file);
         Console.Out.WriteLine($"{file}: private");
         Console.Out.WriteLine($"public key: {key}");

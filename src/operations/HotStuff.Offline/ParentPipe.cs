@@ -1,4 +1,4 @@
-namespace HotStuff.CommandLine;
+namespace HotStuff.Offline;
 
 /// <summary>
 /// Watches the pipe from the parent process. The pipe closes when the parent requests a stop or dies, so no child outlives its parent.

@@ -1,0 +1,134 @@
+using HotStuff.Crypto;
+using HotStuff.Offline;
+using HotStuff.Storage;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>
+/// Turns a command's inputs and its output into ordinary files, which can seek, and which a service's program can open.
+/// Pipes are spooled in a <see cref="ScratchDirectory"/>, so the reader of an output gets nothing unless the work has succeeded.
+/// </summary>
+internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
+{
+    private const int BufferBytes = 1024 * 1024;
+
+    // What the user calls each spool.
+    private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
+    private ScratchDirectory? _scratch;
+    private string? _output;
+    private Pipe? _outputPipe;
+
+    public WorkProgress Progress { get; } = new(line => Console.Error.WriteLine(line), TimeProvider.System, cancellation);
+
+    /// <summary>Checks a genesis file, and returns a path at which it can be read again.</summary>
+    public string GenesisFile(string path)
+    {
+        var genesis = Genesis.Load(path);
+        if (!ConfigurationFile.IsPipe(path) && Pipe.DescriptorOf(path, FileAccess.Read) is null)
+            return Path.GetFullPath(path);
+        var spool = NewSpool(path);
+        genesis.Save(spool);
+        return spool;
+    }
+
+    /// <summary>Returns the path at which a backup can be read. The path of an ordinary file stays as it is.</summary>
+    public async Task<string> BackupAsync(string path)
+    {
+        var name = path == "-" ? "standard input" : path;
+        if (_names.ContainsValue(name))
+            throw ProblemException.Usage($"{name} is named twice, but a pipe can be read only once");
+        using var pipe = await WaitAsync(name, "read the file", () => Pipe.Open(path, FileAccess.Read));
+        if (pipe is null)
+            return path;
+        if (pipe.IsTerminal)
+            throw ProblemException.Usage($"{name} is a terminal; allowed: a file or a pipe with a backup");
+        var spool = NewSpool(name);
+        using var file = new NewFile(spool);
+        var buffer = new byte[BufferBytes];
+        while (await WaitAsync(name, "read", () => pipe.Read(buffer)) is > 0 and var count)
+        {
+            // Other data could fill the disk before anything looks at it.
+            if (file.Stream.Position == 0 && !MayBeginBackup(buffer.AsSpan(0, count)))
+                throw new ProblemException($"{name} is not a HotStuff backup file: decrypt and decompress it first");
+            file.Stream.Write(buffer.AsSpan(0, count));
+            file.FlushIfDue();
+            Progress.Bytes("received", file.Stream.Position);
+        }
+
+        if (file.Stream.Position == 0)
+            throw new ProblemException($"{name} is empty: check the command that writes to the pipe");
+        file.Complete();
+        return spool;
+    }
+
+    /// <summary>Returns the path for a <see cref="NewFile"/>. Call <see cref="DeliverAsync"/> once that is complete.</summary>
+    public async Task<string> OutputAsync(string path, bool isBinary)
+    {
+        var name = path == "-" ? "standard output" : path;
+        // Open a FIFO now, so that its reader ends if the work fails.
+        _outputPipe = await WaitAsync(name, "write", () => Pipe.Open(path, FileAccess.Write));
+        if (isBinary && _outputPipe is { IsTerminal: true })
+            throw ProblemException.Usage($"{name} is a terminal, and a backup is binary; allowed: a file or a pipe");
+        path = _outputPipe is null ? path : NewSpool(name);
+        _output = Path.GetFullPath(path);
+        // A program that was built with version 0.3.0 does not do this itself.
+        NewFile.RemoveAbandoned(_output);
+        return path;
+    }
+
+    /// <summary>Copies the output to its pipe, if it has one.</summary>
+    public async Task DeliverAsync()
+    {
+        if (_outputPipe is not { } pipe)
+            return;
+        await using var spool = File.OpenRead(_output!);
+        var buffer = new byte[BufferBytes];
+        while (await spool.ReadAsync(buffer, cancellation) is > 0 and var count)
+        {
+            await WaitAsync(_names[_output!], "write", () =>
+            {
+                pipe.Write(buffer.AsSpan(0, count));
+                return count;
+            });
+            Progress.Bytes("sent", spool.Position, spool.Length);
+        }
+    }
+
+    /// <summary>Prints a report, on standard error if it could mix with the data.</summary>
+    public void Report(string text) => (_outputPipe is null ? Console.Out : Console.Error).WriteLine(Named(text));
+
+    /// <summary>Replaces the paths of spools with the names that the user gave.</summary>
+    public string Named(string text) =>
+        _names.Aggregate(text, (named, spool) => named.Replace(spool.Key, spool.Value, StringComparison.Ordinal));
+
+    public void Dispose()
+    {
+        _outputPipe?.Dispose();
+        // A service's program is killed when the command is interrupted.
+        if (_output is not null)
+            NewFile.RemoveAbandoned(_output);
+        _scratch?.Dispose();
+    }
+
+    private static bool MayBeginBackup(ReadOnlySpan<byte> start) => start.StartsWith("hotstuff/"u8) || "hotstuff/"u8.StartsWith(start);
+
+    private string NewSpool(string name)
+    {
+        var path = (_scratch ??= ScratchDirectory.Create()).PathOf($"{_names.Count}.spool");
+        _names.Add(path, name);
+        return path;
+    }
+
+    /// <summary>A call on a pipe cannot be cancelled, so an interruption abandons it. It must not touch any other file.</summary>
+    private async Task<T> WaitAsync<T>(string name, string action, Func<T> call)
+    {
+        try
+        {
+            return await Task.Run(call, cancellation).WaitAsync(cancellation);
+        }
+        catch (Exception problem) when (FileErrors.Is(problem))
+        {
+            throw FileErrors.Of(name, action, problem);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+namespace HotStuff.Offline;
+
+/// <summary>How a service's program reports to the command that runs it: by marked lines among its own on standard error.</summary>
+internal static class ProgramChannel
+{
+    /// <summary>Set by a command that reads the marks and holds a <see cref="ParentPipe"/>. Version 0.3.0 does neither.</summary>
+    public const string Variable = "HOTSTUFF_PROGRAM_CHANNEL";
+
+    public const string Progress = "hotstuff-progress: ";
+    public const string Failure = "hotstuff-failure: ";
+
+    /// <summary>The text after a mark, or null. The program may have begun a line of its own before the mark.</summary>
+    public static string? After(string mark, string line) => line.Split(mark, 2) is [_, var text] ? text : null;
+}
