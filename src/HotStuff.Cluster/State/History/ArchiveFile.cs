@@ -15,29 +15,40 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
 
     private const string Open = ".open";
     private const string Finished = ".blocks";
+    private const string BranchPrefix = "branch-";
 
     public string FinishedPath => System.IO.Path.ChangeExtension(Path, Finished);
 
     public static ArchiveFile New(string directory, Height first) =>
         new(System.IO.Path.Combine(directory, first.Number.ToString("d12", CultureInfo.InvariantCulture) + Open), first, IsOpen: true);
 
-    /// <summary>The files of one directory, by height.</summary>
+    /// <summary>The files of one directory, by height. A mirror keeps both names of a file, and only the finished one counts.</summary>
     public static List<ArchiveFile> In(string directory) =>
-        [.. Directory.EnumerateFiles(directory).Select(TryParse).OfType<ArchiveFile>().OrderBy(file => (file.First, file.IsOpen))];
+    [
+        // A listing can miss both names of a file that is renamed meanwhile, but two listings cannot.
+        .. Directory.GetFiles(directory).Concat(Directory.GetFiles(directory)).Select(TryParse).OfType<ArchiveFile>()
+            .OrderBy(file => (file.First, file.IsOpen)).DistinctBy(file => file.First),
+    ];
 
     /// <summary>An archive's directory, then the subdirectories in which it continues after the chain has abandoned blocks.</summary>
-    public static List<string> BranchesOf(string archive) =>
-        [archive, .. Enumerable.Range(1, int.MaxValue).Select(number => Branch(archive, number)).TakeWhile(Directory.Exists)];
+    public static List<string> BranchesOf(string archive) => [archive, .. BranchNumbers(archive).Select(number => Branch(archive, number))];
 
-    public static string Branch(string archive, int number) => System.IO.Path.Combine(archive, $"branch-{number}");
+    public static string Branch(string archive, int number) => System.IO.Path.Combine(archive, $"{BranchPrefix}{number}");
 
-    /// <summary>Lets the replica append to the file and rename it meanwhile.</summary>
-    public FileStream OpenToRead() => new(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 64 * 1024);
+    public static string NextBranch(string archive) => Branch(archive, BranchNumbers(archive).LastOrDefault() + 1);
+
+    /// <summary>Lets the replica append to the file and finish it, before or after this call.</summary>
+    public FileStream OpenToRead() => TryOpenToRead() ?? throw new FileNotFoundException($"{Path} was moved or deleted", Path);
+
+    /// <summary>Null if the file has left its directory since it was listed.</summary>
+    public FileStream? TryOpenToRead() => TryOpen(Path) ?? TryOpen(FinishedPath);
 
     /// <summary>The last block before any damage, and the offset after the last intact record.</summary>
     public (Block? Last, long End) ReadIntact(Genesis genesis)
     {
-        using var stream = OpenToRead();
+        using var stream = TryOpenToRead();
+        if (stream is null)
+            return (null, 0);
         var records = new RecordFile(stream, Path, FileType);
         var end = records.Start;
         if (IsOpen && HasTornHeader(stream, end))
@@ -76,6 +87,27 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
             return null;
         }
     }
+
+    private static FileStream? TryOpen(string path)
+    {
+        try
+        {
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 64 * 1024);
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    // Numbers may be missing, because a whole branch can move to cold storage.
+    private static IEnumerable<int> BranchNumbers(string archive) =>
+        from path in Directory.Exists(archive) ? Directory.GetDirectories(archive, BranchPrefix + "*") : []
+        let digits = System.IO.Path.GetFileName(path)[BranchPrefix.Length..]
+        let number = int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed) ? parsed : 0
+        where number > 0 && Directory.Exists(Branch(archive, number))
+        orderby number
+        select number;
 
     private static ArchiveFile? TryParse(string path) => System.IO.Path.GetExtension(path) is (Open or Finished) and var extension
         && long.TryParse(System.IO.Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var first)

@@ -94,7 +94,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
 
     private void BeginBranch()
     {
-        var branch = ArchiveFile.Branch(directory, ArchiveFile.BranchesOf(directory).Count);
+        var branch = ArchiveFile.NextBranch(directory);
         warn($"the chain has abandoned archived blocks up to height {Files.Last!.Height.Number}, so the archive continues in {branch}");
         if (Files.Last.Height < store.OldestHeight)
             warn($"the archive lacks the blocks from the salvage to {store.OldestHeight.Number - 1}: this replica does not have them");

@@ -30,7 +30,9 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
 
     private static IEnumerable<Handover> HandoversIn(ArchiveFile file)
     {
-        using var stream = file.OpenToRead();
+        using var stream = file.TryOpenToRead();
+        if (stream is null)
+            yield break;
         var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
         for (var offset = records.Start; ArchiveFile.TryReadIntact(records, offset) is { } record; offset = record.Next)
         {
@@ -52,28 +54,42 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
     private IEnumerable<ArchivedRecord> Read(int directory, Height? end)
     {
         var files = directory < 0 ? [] : ArchiveFile.In(_directories[directory]).FindAll(file => !(file.First >= end));
-        foreach (var (index, file) in files.Index())
+        // Files can overlap, and a later one can end sooner. So only those before the first needed one are skipped.
+        foreach (var file in files.Skip(files.FindLastIndex(file => file.First <= Next && !file.IsOpen)))
         {
-            if (files.ElementAtOrDefault(index + 1)?.First <= Next)
-                continue;
-            foreach (var record in (file.First > Next ? Read(directory - 1, file.First) : []).Concat(Read(file, end)))
+            using var stream = file.TryOpenToRead();
+            var records = stream is null ? ReadMoved(file, directory, end) : Read(file, stream, end);
+            foreach (var record in (file.First > Next ? Read(directory - 1, file.First) : []).Concat(records))
                 yield return record;
         }
 
         if (!(Next < end))
             yield break;
         if (directory < 0)
-            throw new StoreException($"block {Next.Number} is missing: the archive continues with block {end!.Value.Number}");
+            throw Missing(end!.Value);
         foreach (var record in Read(directory - 1, end))
             yield return record;
     }
 
-    private IEnumerable<ArchivedRecord> Read(ArchiveFile file, Height? end)
+    private StoreException Missing(Height found) => new(
+        $"block {Next.Number} is missing: the archive continues with block {found.Number}. Also name a directory that has the missing "
+        + $"blocks, or begin the audit with --backup and a backup of height {found.Number - 1} or later");
+
+    /// <summary>Follows a file that has moved to cold storage since it was listed.</summary>
+    private IEnumerable<ArchivedRecord> ReadMoved(ArchiveFile listed, int directory, Height? end)
     {
-        using var stream = file.OpenToRead();
+        var moved = _directories.Take(directory).SelectMany(ArchiveFile.In).LastOrDefault(file => file.First == listed.First) ?? listed;
+        using var stream = moved.TryOpenToRead()
+            ?? throw new StoreException($"{listed.Path} was moved or deleted during the audit: also name the directory that has it now");
+        foreach (var record in Read(moved, stream, end))
+            yield return record;
+    }
+
+    private IEnumerable<ArchivedRecord> Read(ArchiveFile file, FileStream stream, Height? end)
+    {
         var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
         // A replica that has just created the file has not written its header yet.
-        if (file.IsOpen && stream.Length == 0)
+        if (file.IsOpen && stream.Length < records.Start)
             yield break;
         records.CheckHeader(genesis.ChainId);
         var height = file.First;
