@@ -87,6 +87,10 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
 
+    ArchiveStatus? IOperatedNode.Archive => _opened.Archive?.Status;
+
+    long IOperatedNode.LastBackupSeconds => _actors.LastBackup.UnixSeconds;
+
     InspectedReplica? IOperatedNode.Inspected => _actors.Inspected;
 
     ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries { get; } = [];

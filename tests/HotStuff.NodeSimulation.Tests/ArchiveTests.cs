@@ -53,7 +53,7 @@ public sealed class ArchiveTests
     }).HoldsWith("archives left with zeros", "audits");
 
     [Fact]
-    public void A_power_loss_just_after_a_checkpoint_keeps_the_blocks_that_the_archive_still_needs()
+    public void A_power_loss_just_after_a_checkpoint_keeps_its_commit_even_without_an_archive()
     {
         HashSet<(SimulatedNode, long)> seen = [];
         AtEachWrite(nodes: 4, (world, node) =>
@@ -73,9 +73,31 @@ public sealed class ArchiveTests
             if (node.Drive.Blocks.CommittedHeight < checkpoint.Height)
                 world.Fail(Checks.Auditable, $"{node.Id} has kept a checkpoint without its block, and will take it for a fetched one");
             return true;
-        }, blocks: 100).With(plan => plan with { Limits = plan.Limits with { PagedCheckpoints = false } })
-            .HoldsWith("power losses after the last commit", "audits");
+        }, blocks: 100).With(plan => plan with { Limits = plan.Limits with { PagedCheckpoints = false }, HasArchives = false })
+            .HoldsWith("power losses after the last commit");
     }
+
+    [Theory]
+    [InlineData(nameof(ArchiveFault.FailedFsync), "archive fsyncs failed")]
+    [InlineData(nameof(ArchiveFault.FinishedFilesMoved), "archive faults")]
+    [InlineData(nameof(ArchiveFault.AllFilesMoved), "archive faults")]
+    [InlineData(nameof(ArchiveFault.OpenFileTruncated), "archive faults")]
+    [InlineData(nameof(ArchiveFault.SecondWriter), "second archive writers rejected")]
+    [InlineData(nameof(ArchiveFault.Unmounted), "archive faults")]
+    public void A_node_deletes_no_block_that_its_archive_lacks(string fault, string counted) => (Archived with
+    {
+        Script = async world =>
+        {
+            var process = SimulatedProcess.Current;
+            for (var round = 0; round < 4; round++)
+            {
+                await world.Workload.WorkAsync(process, NodePlan.MinSnapshotBlocks);
+                await process.Delay(TimeSpan.FromSeconds(1.5));
+                if (round == 0)
+                    world.Archives!.Of(world.Nodes[0]).Inject(Enum.Parse<ArchiveFault>(fault), TimeSpan.FromSeconds(4.5));
+            }
+        },
+    }).HoldsWith(counted, "audits");
 
     /// <summary>Calls a function before each write of some nodes under load, until it returns false.</summary>
     private static NodeSpec AtEachWrite(int nodes, Func<NodeWorld, SimulatedNode, bool> continues, int blocks = 20) => Archived with

@@ -37,6 +37,10 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     string? IOperatedNode.DataDirectory => DataDirectory;
 
+    ArchiveStatus? IOperatedNode.Archive => DataDirectory is null ? null : new(DataDirectory, new Height(7));
+
+    long IOperatedNode.LastBackupSeconds => 1_800_000_000;
+
     public ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries { get; } = [];
 
     ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries => Expiries;

@@ -48,6 +48,8 @@ public sealed partial class MetricsTests
 
         Assert.Equal(12, Value(metrics, "hotstuff_view"));
         Assert.Equal(8, Value(metrics, "hotstuff_executed_height"));
+        Assert.Equal(7, Value(metrics, "hotstuff_archived_height"));
+        Assert.Equal(1_800_000_000, Value(metrics, "hotstuff_last_backup_timestamp_seconds"));
         Assert.Equal(70, Value(metrics, "hotstuff_commands_total"));
         Assert.Equal(512, Value(metrics, "hotstuff_mempool_bytes"));
         Assert.Equal(1, Value(metrics, "hotstuff_ready"));
@@ -118,6 +120,7 @@ public sealed partial class MetricsTests
         Assert.Contains("of=\"gatewayGrant\"", metrics, StringComparison.Ordinal);
         Assert.Equal(777, Value(metrics, "hotstuff_data_directory_bytes"));
         Assert.InRange(Value(metrics, "hotstuff_data_free_bytes"), 1, 1e18);
+        Assert.InRange(Value(metrics, "hotstuff_archive_free_bytes"), 1, 1e18);
 
         server.Node.RemoveData();
         // The response is cached for a moment.

@@ -53,6 +53,12 @@ public interface IOperatedNode : IOpsMember
     /// <summary>Null for an in-memory store.</summary>
     internal string? DataDirectory => null;
 
+    /// <summary>Null if the node keeps no archive.</summary>
+    internal ArchiveStatus? Archive => null;
+
+    /// <summary>The Unix time at which the node's owner last completed a backup; 0 if never.</summary>
+    internal long LastBackupSeconds => 0;
+
     /// <summary>The replica's state and blocks; null if they cannot be inspected.</summary>
     internal InspectedReplica? Inspected => null;
 

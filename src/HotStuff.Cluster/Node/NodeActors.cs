@@ -36,6 +36,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public ClusterFeed ClusterFeed { get; } = new();
 
+    public LastBackup LastBackup { get; } = opened.Environment.OpenLastBackup(settings);
+
     public IActorRef Gateway { get; private set; } = ActorRefs.Nobody;
 
     public IActorRef Consensus { get; private set; } = ActorRefs.Nobody;
@@ -119,7 +121,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         Gateway = gateway;
         var served = new SyncStore(_store, _backend, genesis.ChainId);
-        Backups = StartWatched("backups", BackupServerActor.Props(served, _epochs.Known.LimitsIn, _served));
+        Backups = StartWatched("backups", BackupServerActor.Props(served, _epochs.Known.LimitsIn, _served, LastBackup));
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
 
@@ -240,11 +242,10 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private Archiver? StartArchive()
     {
-        var archiver = opened.Environment.OpenArchive(settings, genesis, _store, _epochs.Known, text => _system.Log.Warning("{0}", text));
-        if (archiver is null)
+        if (opened.Archive is not { } store)
             return null;
-        StartWatched("archive", ActorProps.Of(() => new ArchiveActor(archiver)).WithDispatcher(ConsensusSystem.WriterDispatcher));
-        return archiver;
+        StartWatched("archive", ActorProps.Of(() => new ArchiveActor(store)).WithDispatcher(ConsensusSystem.WriterDispatcher));
+        return store.Archiver;
     }
 
     private IActorRef StartExecutor(CurrentEpoch current, ReplicatedState state, IActorRef gateway, IActorRef snapshots)

@@ -44,9 +44,13 @@ internal class NodeEnvironment(HostRuntime runtime)
         };
 
     /// <summary>Null if the node keeps no archive.</summary>
-    public virtual Archiver? OpenArchive(
-        NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs, Action<string> warn) =>
-        settings.ArchiveDirectory is { } directory ? new Archiver(directory, genesis, blocks, epochs, warn) : null;
+    public virtual ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>
+        settings.ArchiveDirectory is { } path
+            ? new ArchivedStore(blocks, new ArchiveDirectory(path, settings.DataDirectory, runtime, new ArchiveDisk()), genesis, epochs)
+            : null;
+
+    public virtual LastBackup OpenLastBackup(NodeSettings settings) =>
+        new(settings.Durability == Durability.Memory ? null : settings.DataDirectory, runtime.Time);
 
     /// <summary>Starts the consensus system, which listens for peers on return.</summary>
     public virtual ActorSystem StartSystem(Config config, ActorSystemSetup setup) => ActorSystem.Create(

@@ -32,8 +32,11 @@ internal static class NodeStartup
         try
         {
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
+            var known = new KnownEpochs(genesis, store.Handovers);
+            store = environment.OpenArchive(settings, genesis, store, known) ?? store;
+            StoredHistory.Reconcile(store, known.Chain);
             var epochs = NodeEpochs.Open(
-                settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion, environment.Runtime);
+                settings, genesis, signer, store, known, next?.Configuration, stateMachine.LatestVersion, environment.Runtime);
             RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(epochs.Self));
             checkPorts(epochs.Self.Address);
             // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.

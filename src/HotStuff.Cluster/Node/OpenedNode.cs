@@ -12,6 +12,9 @@ internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpoch
 
     public HostRuntime Runtime => Environment.Runtime;
 
+    /// <summary>Null if the node keeps no archive.</summary>
+    public ArchivedStore? Archive => Store as ArchivedStore;
+
     /// <summary>The link to the signer process; null if the node has its keys.</summary>
     public SignerLink? Signer { get; } = (Epochs.Signer as RemoteSigner)?.Link;
 }

@@ -80,7 +80,7 @@ public sealed class OneHistoryTests : IDisposable
         Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => emptied.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
 
         NodeEpochs Open(ReplicaSigner own) =>
-            NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), own, _store, null, 1, HostRuntime.Default);
+            NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), own, _store, new(Chain.Trusting(recent), []), null, 1, HostRuntime.Default);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class PeerKeyTests
         using var renewed = keys.CreateSigner();
         var next = NextEpoch.Draft(first, first.Validators.Select(old => old.Replica == keys.Replica ? keys.Describe(old.Address) : old));
         var settings = NodeSettings.From(NodeConfiguration.Reference);
-        var epochs = NodeEpochs.Open(settings, genesis, signers[0], new MemoryStore(genesis.ChainId), next.Configuration, 1, HostRuntime.Default);
+        var epochs = NodeEpochs.Open(settings, genesis, signers[0], new MemoryStore(genesis.ChainId), new(genesis, []), next.Configuration, 1, HostRuntime.Default);
         var statement = SignedBytes.LinkProof(genesis.ChainId, keys.Replica, new ReplicaId(0), 1, 2, 3);
 
         Assert.Equal(first.Validators[1].IdentityKey, KeyOf(signers[1]));

@@ -30,6 +30,7 @@ internal sealed class NodeEpochs
         Genesis genesis,
         IReplicaSigner signer,
         IReplicaStore store,
+        KnownEpochs known,
         EpochConfiguration? next,
         int latestVersion,
         HostRuntime runtime)
@@ -64,8 +65,7 @@ internal sealed class NodeEpochs
             MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback && secret is null,
         };
         ClientKeys = genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null;
-        Known = new KnownEpochs(genesis, store.Handovers);
-        StoredHistory.Reconcile(store, Known.Chain);
+        Known = known;
         // A genesis file with later epochs also serves as the epoch file of a replica that has joined or has new keys.
         _next = Known.Trusted > (next?.Epoch ?? Epoch.Genesis) ? Known.Chain.Find(Known.Trusted) : next;
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
@@ -155,18 +155,19 @@ internal sealed class NodeEpochs
     public static PeerAddress PeerAddressOf(Validator validator) =>
         new(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus);
 
-    /// <summary>Reads the epochs from the store.</summary>
+    /// <summary>Finds the current epoch of a store that agrees with the known epochs (<see cref="StoredHistory"/>).</summary>
     /// <exception cref="HotStuffException">The stored epochs are incomplete, or none has this replica and its keys.</exception>
     public static NodeEpochs Open(
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
         IReplicaStore store,
+        KnownEpochs known,
         EpochConfiguration? next,
         int latestVersion,
         HostRuntime runtime)
     {
-        var epochs = new NodeEpochs(settings, genesis, signer, store, next, latestVersion, runtime);
+        var epochs = new NodeEpochs(settings, genesis, signer, store, known, next, latestVersion, runtime);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
             throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer must stay at the address that the epoch lists");
 

@@ -227,9 +227,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         if (snapshot.Manifest.Digest != certificate.Statement.Snapshot)
             throw Diverged(certificate.Height);
-        // If a power loss kept the certificate but not the commit, the next start would skip to the snapshot and drop unarchived blocks.
-        if (_setup.Archive is not null)
-            _setup.Store.Flush();
+        // The commit is durable before its certificate. So at a start, a certified snapshot above the last commit is a fetched one.
+        _setup.Store.Flush();
         _setup.Store.Snapshots.Certify(certificate);
         _setup.Archive?.Certified(certificate);
         if (_last is { } before)
@@ -248,7 +247,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private void Prune(Height below)
     {
         var served = _setup.Served?.Keep() ?? [];
-        _setup.Store.Prune(served.Append(below).Append(_setup.Archive?.PrunableBelow ?? below).Min());
+        _setup.Store.Prune(served.Append(below).Min());
         _setup.Store.Snapshots.Prune(served.Append(below).Min());
         foreach (var between in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Height < below && !served.Contains(snapshot.Height)))
             _setup.Store.Snapshots.Remove(between.Manifest.Digest);

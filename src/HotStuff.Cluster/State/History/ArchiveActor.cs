@@ -1,10 +1,11 @@
 using Akka.Actor;
+using Akka.Event;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Runs the <see cref="Archiver"/> periodically. If the archive cannot be written, the node stops.</summary>
-internal sealed class ArchiveActor(Archiver archiver) : UntypedActor, IWithTimers
+internal sealed class ArchiveActor(ArchivedStore store) : UntypedActor, IWithTimers
 {
     // Each step ends with an fsync, which competes with those of votes.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -17,7 +18,7 @@ internal sealed class ArchiveActor(Archiver archiver) : UntypedActor, IWithTimer
     {
         if (message is not Step)
             Unhandled(message);
-        else if (archiver.Step())
+        else if (ArchiveSome())
             Self.Tell(message);
         else
             Timers.StartSingleTimer(nameof(Step), message, Interval);
@@ -27,14 +28,25 @@ internal sealed class ArchiveActor(Archiver archiver) : UntypedActor, IWithTimer
     {
         try
         {
-            archiver.Step();
+            ArchiveSome();
         }
         catch (StoreException)
         {
             // The store keeps these blocks until the archive has them.
         }
+    }
 
-        archiver.Dispose();
+    private bool ArchiveSome()
+    {
+        try
+        {
+            return store.ArchiveSome();
+        }
+        finally
+        {
+            while (store.Warnings.TryDequeue(out var line))
+                Context.System.Log.Warning("{0}", line);
+        }
     }
 
     private sealed record Step;

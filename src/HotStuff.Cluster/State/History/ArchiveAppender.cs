@@ -10,7 +10,7 @@ internal sealed class ArchiveAppender : IDisposable
     private readonly string _directory;
     private readonly ChainId _chain;
     private readonly ArchiveDisk _disk;
-    private (ArchiveFile Name, FileStream Stream, RecordFile Records)? _open;
+    private OpenArchiveFile? _open;
 
     /// <summary>Continues after the last block of the newest file.</summary>
     /// <param name="directory">Created if it is absent.</param>
@@ -23,10 +23,16 @@ internal sealed class ArchiveAppender : IDisposable
         (_directory, _chain, _disk) = (directory, genesis.ChainId, disk);
         Directory.CreateDirectory(directory);
         _disk.FlushName(directory);
-        foreach (var file in Enumerable.Reverse(ArchiveFile.In(directory)))
+        try
         {
-            if (TryResume(file, genesis, oldestStored))
-                break;
+            // The previous process may have died before the file's name was durable.
+            if (ArchiveFile.In(directory).FindLast(file => TryResume(file, genesis, oldestStored)) is { } resumed)
+                _disk.FlushName(resumed.Path);
+        }
+        catch
+        {
+            Dispose();
+            throw;
         }
     }
 
@@ -34,7 +40,7 @@ internal sealed class ArchiveAppender : IDisposable
     public Block? Last { get; private set; }
 
     /// <summary>The size of the open file; 0 if there is none.</summary>
-    public long OpenBytes => _open?.Stream.Length ?? 0;
+    public long OpenBytes => _open?.Length ?? 0;
 
     /// <summary>Appends a block. An opening block comes with the proof that the previous epoch has ended.</summary>
     public void Append(Block block, Handover? handover)
@@ -42,9 +48,8 @@ internal sealed class ArchiveAppender : IDisposable
         if (_open is null)
         {
             var file = ArchiveFile.New(_directory, block.Height);
-            var stream = _disk.Open(file.Path, FileMode.CreateNew);
-            _open = (file, stream, new RecordFile(stream, file.Path, ArchiveFile.FileType));
-            _open.Value.Records.Begin(_chain);
+            _open = new OpenArchiveFile(file, FileMode.CreateNew, _disk);
+            _open.Begin(_chain);
             _disk.FlushName(file.Path);
         }
 
@@ -55,18 +60,15 @@ internal sealed class ArchiveAppender : IDisposable
     }
 
     /// <summary>Requires an open file.</summary>
-    public void Append(RecordKind kind, ReadOnlySpan<byte> content) => _open!.Value.Records.Append(kind, content);
+    public void Append(RecordKind kind, ReadOnlySpan<byte> content) => _open!.Append(kind, content);
 
-    public void Flush()
-    {
-        if (_open is { } open)
-            _disk.Flush(open.Stream);
-    }
+    /// <inheritdoc cref="OpenArchiveFile.Flush"/>
+    public void Flush() => _open?.Flush();
 
     /// <summary>Finishes the open file, if there is one. The next block begins a new file.</summary>
     public void Finish()
     {
-        if (_open is not var (file, _, _))
+        if (_open is not { Name: var file })
             return;
         Append(RecordKind.End, []);
         Flush();
@@ -79,14 +81,16 @@ internal sealed class ArchiveAppender : IDisposable
     {
         var open = _open;
         _open = null;
-        open?.Stream.Dispose();
+        open?.Dispose();
     }
 
     /// <summary>False if the file has no block. An open file is then removed.</summary>
     private bool TryResume(ArchiveFile file, Genesis genesis, Height oldestStored)
     {
+        _open = file.IsOpen ? new OpenArchiveFile(file, FileMode.Open, _disk) : null;
+        _open?.WriteAgain();
         var (last, end) = file.ReadIntact(genesis);
-        var isTorn = file.IsOpen && end < new FileInfo(file.Path).Length;
+        var isTorn = end < _open?.Length;
         if (isTorn && (last?.Height.Next ?? file.First) is var next && next < oldestStored)
         {
             throw new StoreException(
@@ -97,15 +101,11 @@ internal sealed class ArchiveAppender : IDisposable
         Last = last;
         if (file.IsOpen && last is null)
         {
+            Dispose();
             File.Delete(file.Path);
         }
-        else if (file.IsOpen)
-        {
-            var stream = _disk.Open(file.Path, FileMode.Open);
-            _open = (file, stream, new RecordFile(stream, file.Path, ArchiveFile.FileType));
-            stream.SetLength(end);
-        }
 
+        _open?.Truncate(end);
         return last is not null;
     }
 }

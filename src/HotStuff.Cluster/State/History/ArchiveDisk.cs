@@ -1,3 +1,4 @@
+using System.Text;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -6,6 +7,9 @@ namespace HotStuff.Cluster;
 internal class ArchiveDisk
 {
     public virtual FileStream Open(string path, FileMode mode) => NewFile.OpenPrivate(path, mode);
+
+    /// <summary>Creates or replaces a small file, atomically and durably.</summary>
+    public virtual void Replace(string path, string text) => DurableFile.Create(path, Encoding.UTF8.GetBytes(text), overwrite: true);
 
     public virtual void Flush(FileStream file) => NewFile.Flush(file);
 

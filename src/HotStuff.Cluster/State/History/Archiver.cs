@@ -6,28 +6,31 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Copies a replica's committed blocks to its archive, with the certificates that prove them. One thread calls it, and any thread may use
-/// <see cref="PrunableBelow"/>, <see cref="CommitCause"/> and <see cref="Certified"/>.
+/// Copies a replica's committed blocks to its archive, with the certificates that prove them. Only <see cref="CommitCause"/> and
+/// <see cref="Certified"/> are thread-safe.
 /// </summary>
 internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore store, KnownEpochs epochs, Action<string> warn)
     : IDisposable
 {
+    public const long DefaultFileBytes = 64 * 1024 * 1024;
+
     private const long StepBytes = 4 * 1024 * 1024;
 
     private readonly ConcurrentQueue<CheckpointCertificate> _certified = new();
     private ArchiveAppender? _files;
-    private StoreException? _failure;
     private Height _checkpointed;
     private Height _proven;
-    private long _prunableBelow;
 
     /// <summary>A file is finished once it has this size.</summary>
-    public long FileBytes { get; init; } = 64 * 1024 * 1024;
+    public long FileBytes { get; init; } = DefaultFileBytes;
 
     public ArchiveDisk Disk { get; init; } = new();
 
     /// <summary>The archive durably holds all blocks of the store below this height.</summary>
-    public Height PrunableBelow => new(Volatile.Read(ref _prunableBelow));
+    public Height PrunableBelow { get; private set; }
+
+    /// <summary>The last block that the archive has on disk.</summary>
+    public Height Archived { get; private set; }
 
     /// <summary>The QC that caused the latest commit. The store does not have it while the chain is idle.</summary>
     public QuorumCertificate? CommitCause
@@ -43,32 +46,23 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     public void Certified(CheckpointCertificate certificate) => _certified.Enqueue(certificate);
 
     /// <summary>Copies some blocks, and returns whether there are more.</summary>
-    /// <exception cref="StoreException">The archive cannot be written, or is of another chain.</exception>
+    /// <exception cref="StoreException">The archive is damaged, or is of another chain.</exception>
+    /// <exception cref="IOException">The archive cannot be written.</exception>
     public bool Step()
     {
-        // A failed write may have left a part of a record, which only the next start cuts off.
-        if (_failure is not null)
-            throw _failure;
-        try
-        {
-            var (committed, before) = (store.CommittedHeight, Files.OpenBytes);
-            if (Files.Last is { } last && IsAbandoned(last, committed))
-                BeginBranch();
-            var bytes = 0L;
-            while (bytes < StepBytes && !(Files.Last?.Height >= committed) && AppendNext() is { } block)
-                bytes += block.Size;
-            if (Files.OpenBytes > 0)
-                AppendCertificates(Files.Last!);
-            if (Files.OpenBytes != before || PrunableBelow == default)
-                Files.Flush();
-            // An archive that is ahead of the store may be of another history, which shows only at its last block.
-            Volatile.Write(ref _prunableBelow, Files.Last?.Height <= committed ? Files.Last.Height.Number : 0);
-            return bytes >= StepBytes;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw _failure = new StoreException($"the archive in {directory} cannot be written: {e.Message}", e);
-        }
+        var committed = store.CommittedHeight;
+        if (Files.Last is { } last && IsAbandoned(last, committed))
+            BeginBranch();
+        var bytes = 0L;
+        while (bytes < StepBytes && !(Files.Last?.Height >= committed) && AppendNext() is { } block)
+            bytes += block.Size;
+        if (Files.OpenBytes > 0)
+            AppendCertificates(Files.Last!);
+        Files.Flush();
+        Archived = Files.Last?.Height ?? Height.Genesis;
+        // An archive that is ahead of the store may be of another history, which shows only at its last block.
+        PrunableBelow = Archived <= committed ? Archived : Height.Genesis;
+        return bytes >= StepBytes;
     }
 
     public void Dispose()

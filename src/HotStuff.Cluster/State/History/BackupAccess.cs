@@ -9,8 +9,9 @@ namespace HotStuff.Cluster.Clients;
 
 /// <summary>Who may read backups from this replica, and the actor that serves them.</summary>
 /// <param name="Keys">The public keys that are allowed at the moment, in lower-case hexadecimal digits. Called on any thread.</param>
+/// <param name="OwnKeys">Those of them that belong to this replica's owner.</param>
 /// <param name="Server">The <see cref="BackupServerActor"/>.</param>
-internal sealed record BackupReaders(Func<IEnumerable<string>> Keys, IActorRef Server)
+internal sealed record BackupReaders(Func<IEnumerable<string>> Keys, Func<IEnumerable<string>> OwnKeys, IActorRef Server)
 {
     public ClientKeys Verifier { get; } = new();
 }
@@ -41,6 +42,10 @@ internal sealed class BackupAccess(ClientListenerOptions options, BackupReaders 
             case Kind.Authenticate:
                 _key = IsSigned(request.Subject, request.Argument) ? Convert.ToHexStringLower(request.Subject.Span) : null;
                 Reply(new BackupReply { IsDenied = Reader is null });
+                break;
+            // Another member's backup must not silence the alert of this replica's owner.
+            case Kind.Completed when !readers.OwnKeys().Contains(_key, StringComparer.Ordinal):
+                Reply(new BackupReply { IsDenied = true });
                 break;
             case var _ when Reader is { } reader:
                 readers.Server.Tell(new BackupServerActor.Serve(reader, request, Reply), ActorRefs.NoSender);

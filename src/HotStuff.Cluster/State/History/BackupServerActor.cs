@@ -15,20 +15,22 @@ internal sealed class BackupServerActor : UntypedActor, IWithTimers
     private const int MaxBlocksBytes = 256 * 1024;
 
     private readonly IServedStore _store;
+    private readonly LastBackup _last;
     private readonly SyncServer _server;
     private readonly RequestQueues<Serve> _queues;
 
-    private BackupServerActor(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served)
+    private BackupServerActor(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last)
     {
+        _last = last;
         _store = store;
         _server = new SyncServer(store, limitsIn, _ => MaxBlocksBytes, served);
-        _queues = new RequestQueues<Serve>(serve => serve.Reply(Read(serve.Reader, serve.Request)));
+        _queues = new RequestQueues<Serve>(serve => serve.Reply(Answer(serve.Reader, serve.Request)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served) =>
-        ActorProps.Of(() => new BackupServerActor(store, limitsIn, served));
+    public static Props Props(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last) =>
+        ActorProps.Of(() => new BackupServerActor(store, limitsIn, served, last));
 
     protected override void OnReceive(object message)
     {
@@ -50,8 +52,10 @@ internal sealed class BackupServerActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(nameof(NewInterval), new NewInterval(), BlockServerActor.Interval);
     }
 
-    private BackupReply Read(ReplicaId reader, BackupRequest request)
+    private BackupReply Answer(ReplicaId reader, BackupRequest request)
     {
+        if (request.Kind == Kind.Completed)
+            _last.Record();
         var number = WireValues.Height(request.Number);
         IEnumerable<ReadOnlyMemory<byte>> parts = (request.Kind, WireValues.Digest(request.Subject)) switch
         {

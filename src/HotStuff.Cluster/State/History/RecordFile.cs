@@ -27,6 +27,9 @@ internal readonly record struct FileRecord(RecordKind Kind, ReadOnlyMemory<byte>
 /// <remarks>The checksums only tell damage from forgery. What a record contains is verified against certificates.</remarks>
 internal sealed class RecordFile(Stream stream, string name, string type)
 {
+    /// <summary>What a record takes besides its content.</summary>
+    public const int FramingBytes = HeaderBytes + ChecksumBytes;
+
     private const int Version = 1;
     private const int HeaderBytes = 1 + 4;
     private const int ChecksumBytes = 4;

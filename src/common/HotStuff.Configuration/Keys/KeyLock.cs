@@ -66,5 +66,5 @@ public sealed class KeyLock : IDisposable
     }
 
     // EWOULDBLOCK on Linux and on macOS, ERROR_SHARING_VIOLATION on Windows: .NET has no exception of its own for a locked file.
-    private static bool IsLocked(IOException e) => e.HResult is 11 or 35 || e.HResult == unchecked((int)0x80070020);
+    internal static bool IsLocked(IOException e) => e.HResult is 11 or 35 || e.HResult == unchecked((int)0x80070020);
 }

@@ -27,6 +27,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
 
     private readonly RecordFile _file = new(destination, "the backup", Backup.FileType);
     private readonly HistoryProofs _proofs = new(options.Genesis);
+    private ChainStatus? _status;
 
     /// <summary>The only validator or observer to read from; null for all validators.</summary>
     public ReplicaId? From { get; init; }
@@ -55,6 +56,9 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
             }
         }
     }
+
+    /// <summary>Call it once the backup is verified and stored.</summary>
+    public Task ReportAsync(CancellationToken cancellation) => BackupReport.SendAsync(options, _status!, From, key, cancellation);
 
     private static BackupRequest Request(Kind kind, Digest subject, long number = 0, ReadOnlyMemory<byte> argument = default) => new()
     {
@@ -169,7 +173,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
             throw new BackupSourceException($"{doubt}; use --force for a backup that may lack acknowledged commands");
         foreach (var handover in status.Epochs!.Since(Epochs.Latest.Epoch))
             _proofs.Epochs.Follow(handover);
-        return status;
+        return _status = status;
     }
 
     private List<BackupConnection> ConnectionsTo(ChainStatus status)

@@ -32,6 +32,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveRefusals(node);
         ObserveRequests(node.Counters);
         ObserveExpiriesAndDisk(node);
+        ObserveBackupAndArchive(node);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
         Gauge("hotstuff.paused", null, "1 if an operator has paused the replica, else 0", () => node.IsPaused ? 1 : 0);
@@ -174,6 +175,19 @@ internal sealed class NodeMetrics : IDisposable
             return;
         Gauge("hotstuff.data_directory", "By", "Size of the files in the data directory", () => DataDirectory.Size(directory));
         Gauge("hotstuff.data_free", "By", "Free space of the file system with the data directory", () => DataDirectory.Free(directory));
+    }
+
+    private void ObserveBackupAndArchive(IOperatedNode node)
+    {
+        Gauge(
+            "hotstuff.last_backup_timestamp",
+            "s",
+            "Unix time of the last backup that was completed with the node's key or one of its backup keys; 0 if there is none",
+            () => node.LastBackupSeconds);
+        if (node.Archive is not { Directory: var directory })
+            return;
+        Gauge("hotstuff.archived_height", null, "The height of the archive's last block on disk", () => node.Archive?.Height.Number);
+        Gauge("hotstuff.archive_free", "By", "Free space of the file system with the archive", () => DataDirectory.Free(directory));
     }
 
     private ObservableGauge<long> Gauge(string name, string? unit, string description, Func<long?> value) =>

@@ -12,17 +12,42 @@ internal sealed class DriveArchive(NodeWorld world, SimulatedNode node) : Archiv
     private readonly SortedDictionary<string, long> _unsynced = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _unnamed = new(StringComparer.Ordinal);
 
+    // The bytes of failed fsyncs. As on Linux, reads return them for a while, but they reach the disk only if they are written again.
+    private readonly Dictionary<string, (long From, long To)> _onlyCached = new(StringComparer.Ordinal);
+
+    public bool FailsNextFsync { get; set; }
+
+    public override void Replace(string path, string text)
+    {
+        Access();
+        File.WriteAllText(path, text);
+    }
+
     public override FileStream Open(string path, FileMode mode)
     {
         Access();
         if (mode == FileMode.CreateNew)
+        {
             _unnamed.Add(path);
+            _onlyCached.Remove(path);
+        }
+
         return new FaultyFile(this, path, mode);
     }
 
     public override void Flush(FileStream file)
     {
         Access();
+        if (FailsNextFsync && _unsynced.TryGetValue(file.Name, out var durable))
+        {
+            FailsNextFsync = false;
+            _onlyCached[file.Name] = (durable, file.Length);
+            world.Count("archive fsyncs failed");
+            throw new IOException(node.Drive.Fail("fsync failed").Message);
+        }
+
+        if (_onlyCached.Remove(file.Name, out var lost) && Math.Min(lost.To, file.Length) - lost.From is > 0 and var bytes)
+            RandomAccess.Write(file.SafeFileHandle, new byte[bytes], lost.From);
         _unsynced.Remove(file.Name);
     }
 
@@ -50,6 +75,7 @@ internal sealed class DriveArchive(NodeWorld world, SimulatedNode node) : Archiv
 
         _unsynced.Clear();
         _unnamed.Clear();
+        _onlyCached.Clear();
     }
 
     private void Access()
@@ -66,13 +92,18 @@ internal sealed class DriveArchive(NodeWorld world, SimulatedNode node) : Archiv
     }
 
     private sealed class FaultyFile(DriveArchive disk, string path, FileMode mode)
-        : FileStream(path, mode, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0)
+        : FileStream(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0)
     {
         // In a derived class, the other overloads call this one.
         public override void Write(byte[] buffer, int offset, int count)
         {
             disk.Access();
-            disk._unsynced[Name] = Math.Min(Position, disk._unsynced.GetValueOrDefault(Name, long.MaxValue));
+            // A power loss cannot harm durable bytes that are overwritten with themselves.
+            var old = new byte[count];
+            if (RandomAccess.Read(SafeFileHandle, old, Position) < count || !buffer.AsSpan(offset, count).SequenceEqual(old))
+                disk._unsynced[Name] = Math.Min(Position, disk._unsynced.GetValueOrDefault(Name, long.MaxValue));
+            if (disk._onlyCached.TryGetValue(Name, out var lost) && Position <= lost.From)
+                disk._onlyCached[Name] = lost with { From = Math.Max(lost.From, Position + count) };
             base.Write(buffer, offset, count);
         }
     }

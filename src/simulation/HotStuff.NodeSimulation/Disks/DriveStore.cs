@@ -22,6 +22,9 @@ internal sealed class DriveStore : IReplicaStore
 
     public Action<Block> Committed { get; init; } = _ => { };
 
+    /// <summary>Called before the committed blocks below a height are deleted.</summary>
+    public Action<Height> Deleting { get; init; } = _ => { };
+
     public Action<Evidence> Accused { get; init; } = _ => { };
 
     public ISnapshotStore Snapshots { get; }
@@ -78,11 +81,16 @@ internal sealed class DriveStore : IReplicaStore
 
     public void Restart(Block root)
     {
+        Deleting(root.Height);
         Write(store => store.Restart(root), syncs: true);
         Committed(root);
     }
 
-    public void Prune(Height below) => Write(store => store.Prune(below), syncs: false);
+    public void Prune(Height below)
+    {
+        Deleting(below);
+        Write(store => store.Prune(below), syncs: false);
+    }
 
     public void Keep(Handover handover) => Write(store => store.Keep(handover), syncs: false);
 

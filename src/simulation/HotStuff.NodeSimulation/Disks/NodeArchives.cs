@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -11,23 +10,13 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
     private static readonly TimeSpan ArchivedAfter = TimeSpan.FromSeconds(3);
 
     private readonly string _root = Directory.CreateTempSubdirectory("hotstuff-archives-").FullName;
-    private readonly Dictionary<ReplicaId, Archiver> _open = [];
-    private readonly Dictionary<ReplicaId, DriveArchive> _disks = [];
+    private readonly Dictionary<SimulatedNode, ArchiveVolume> _volumes = [];
 
-    public Archiver Open(SimulatedNode node, IReplicaStore store, KnownEpochs epochs, Action<string> warn) => _open[node.Id] =
-        new Archiver(DirectoryOf(node), world.Genesis, store, epochs, warn) { FileBytes = 16 * 1024, Disk = DiskOf(node) };
-
-    /// <summary>Closes the file of a process that has died.</summary>
-    public void Close(SimulatedNode node, bool losesPower)
-    {
-        if (_open.Remove(node.Id, out var archiver))
-            archiver.Dispose();
-        if (losesPower)
-            DiskOf(node).LosePower(node.Machine.Dice);
-    }
+    public ArchiveVolume Of(SimulatedNode node) =>
+        _volumes.GetValueOrDefault(node) ?? (_volumes[node] = new(world, node, Path.Combine(_root, $"{node.Id}")));
 
     public long BytesOf(SimulatedNode node) =>
-        new DirectoryInfo(DirectoryOf(node)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        new DirectoryInfo(Of(node).Live).EnumerateFiles("0*", SearchOption.AllDirectories).Sum(file => file.Length);
 
     /// <summary>Audits each honest node's archive, with the others for its gaps. One must prove all commands so far.</summary>
     public async Task AuditAsync(SimulatedProcess judge)
@@ -39,8 +28,15 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
         var genesisFile = Path.Combine(_root, "genesis.json");
         world.Genesis.Save(genesisFile);
         var honest = world.Nodes.Where(node => !node.IsByzantine).ToList();
+        foreach (var node in honest)
+        {
+            if (Of(node).FindLostBlock() is { } lost)
+                world.Fail(Checks.Auditable, $"{node.Id} has deleted block {lost.Height.Number}, which its archive lacks");
+        }
+
         var plans = honest.Where(node => world.Operator.Current.FindNode(node.Id) is not null)
-            .Select(last => new AuditPlan(genesisFile, [.. honest.OrderBy(node => node == last).Select(DirectoryOf)])).ToList();
+            .Select(last => new AuditPlan(genesisFile, [.. honest.OrderBy(node => node == last).SelectMany(node => Of(node).Directories)]))
+            .ToList();
         var problem = plans.Select(plan => ProblemOf(plan.Verify)).FirstOrDefault(found => found is not null);
         if (problem is null && plans.TrueForAll(plan => Execute(plan) is not null))
             problem = Execute(plans[0]);
@@ -55,8 +51,8 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
 
     public void Dispose()
     {
-        foreach (var archiver in _open.Values)
-            archiver.Dispose();
+        foreach (var volume in _volumes.Values)
+            volume.Dispose();
         Directory.Delete(_root, recursive: true);
     }
 
@@ -72,10 +68,6 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
             return problem.Message;
         }
     }
-
-    private DriveArchive DiskOf(SimulatedNode node) => _disks.GetValueOrDefault(node.Id) ?? (_disks[node.Id] = new(world, node));
-
-    private string DirectoryOf(SimulatedNode node) => Directory.CreateDirectory(Path.Combine(_root, $"{node.Id}")).FullName;
 
     // The directory's random name would make the traces of one seed differ.
     public string WithoutRoot(string text) => text.Replace(_root, "archives", StringComparison.Ordinal);

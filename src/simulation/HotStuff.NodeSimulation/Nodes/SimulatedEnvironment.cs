@@ -37,7 +37,7 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public required Action<LogEvent> Logged { get; init; }
 
-    public required Func<IReplicaStore, KnownEpochs, Action<string>, Archiver?> Archive { get; init; }
+    public required Func<IReplicaStore, KnownEpochs, ArchivedStore?> Archive { get; init; }
 
     public override NextEpoch? LoadNextEpoch(NodeSettings settings) => Joins;
 
@@ -45,9 +45,10 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public override IStateDisk OpenStateDisk(NodeSettings settings) => new DriveStateDisk(drive, process);
 
-    public override Archiver? OpenArchive(
-        NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs, Action<string> warn) =>
-        Archive(blocks, epochs, warn);
+    public override ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>
+        Archive(blocks, epochs);
+
+    public override LastBackup OpenLastBackup(NodeSettings settings) => new(dataDirectory: null, process.Time);
 
     public override ActorSystem StartSystem(Config config, ActorSystemSetup setup)
     {

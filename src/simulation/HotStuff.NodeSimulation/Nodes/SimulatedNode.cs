@@ -77,7 +77,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         Node = null;
         if (losesPower)
             Drive.LosePower(machine.Dice);
-        world.Archives?.Close(this, losesPower);
+        world.Archives?.Of(this).Close(losesPower);
         _outages++;
         return () =>
         {
@@ -145,13 +145,14 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var store = new DriveStore(Drive, process)
         {
             Committed = block => world.Chain.Committed(this, block),
+            Deleting = below => world.Archives?.Of(this).NoteDeletion(below),
             Accused = evidence => world.Chain.Accused(this, evidence),
         };
         var environment = new SimulatedEnvironment(process, Drive, store)
         {
             Joins = Joins,
             Logged = entry => OnLog(process, entry),
-            Archive = (opened, epochs, warn) => world.Archives?.Open(this, opened, epochs, warn),
+            Archive = (opened, epochs) => world.Archives?.Of(this).Open(opened, epochs),
         };
         var stateMachine = world.Workload.CreateMachine(Version);
         string? failure;

@@ -254,6 +254,12 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     {
         var node = AnyNode();
         var drive = node.Drive;
+        if (world.Archives is { } archives && _dice.Chance(700))
+        {
+            archives.Of(node).Inject(_dice.Pick(Enum.GetValues<ArchiveFault>()), fault.Duration);
+            return;
+        }
+
         if (_dice.Chance(500))
         {
             drive.IsFull = true;
