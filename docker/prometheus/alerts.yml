@@ -36,12 +36,58 @@ groups:
           manual: docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: HotStuffDiskFills
-        expr: hotstuff_data_free_bytes / (deriv(hotstuff_data_directory_bytes[6h]) > 0) < 3 * 86400
+        expr: >
+          hotstuff_data_free_bytes / (deriv(hotstuff_data_directory_bytes[6h]) > 0) < 3 * 86400
+          or hotstuff_data_free_bytes / (-deriv(hotstuff_data_free_bytes[6h]) > 0) < 3 * 86400
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: The data of {{ $labels.instance }} will fill its file system in {{ $value | humanizeDuration }}.
+          summary: The file system with the data of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
           manual: docs/operate/troubleshooting.md#the-disk-is-full
+
+      - alert: HotStuffDiskFillsFast
+        # The condition must hold for longer than its window, so that one large file does not fire it.
+        expr: >
+          hotstuff_data_free_bytes / (-deriv(hotstuff_data_free_bytes[15m]) > 0) < 12 * 3600
+          or hotstuff_archive_free_bytes / (-deriv(hotstuff_archive_free_bytes[15m]) > 0) < 12 * 3600
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: The file system with the data or the archive of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
+          manual: docs/operate/troubleshooting.md#the-disk-is-full
+
+      - alert: HotStuffArchiveDiskFull
+        expr: hotstuff_archive_free_bytes < 1e9
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The file system with the archive of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The node stops when it is full.
+          manual: docs/operate/troubleshooting.md#the-disk-is-full
+
+      - alert: HotStuffArchiveDiskFills
+        expr: hotstuff_archive_free_bytes / (-deriv(hotstuff_archive_free_bytes[6h]) > 0) < 7 * 86400
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: The file system with the archive of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
+          manual: docs/operate/troubleshooting.md#the-disk-is-full
+
+      - alert: HotStuffArchiveBehind
+        expr: hotstuff_committed_height offset 1m - hotstuff_archived_height > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The archive of {{ $labels.instance }} is a minute or more behind its replica, by {{ $value }} blocks.
+          manual: docs/operate/backup.md#keep-an-archive
+
+      - alert: HotStuffBackupOld
+        # Perhaps only one node knows of the backups, and it may be down. abs() keeps a wrong clock from silencing the alert.
+        expr: min by (job) (abs(time() - last_over_time(hotstuff_last_backup_timestamp_seconds[2d]))) > 25 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of {{ $labels.job }} was completed with your keys for more than a day.
+          manual: docs/operate/backup.md#monitor-backups
 
       - alert: HotStuffReplicaDown
         expr: up{job=~"hotstuff.*"} == 0

@@ -229,3 +229,80 @@ tests:
         eval_time: 7h
         exp_samples:
           - { labels: '{alertname="HotStuffDiskFills"}', value: 1 }
+
+  - name: other files fill the disk of the data, and an archive has six days left
+    interval: 5m
+    input_series:
+      - { series: 'hotstuff_data_free_bytes{job="hotstuff", instance="a", replica="r0"}', values: '100e9-2e8x100' }
+      - { series: 'hotstuff_data_directory_bytes{job="hotstuff", instance="a", replica="r0"}', values: '10e9x100' }
+      - { series: 'hotstuff_archive_free_bytes{job="hotstuff", instance="b", replica="r1"}', values: '180e9-1e8x100' }
+      - { series: 'hotstuff_archive_free_bytes{job="hotstuff", instance="c", replica="r2"}', values: '900e9-1e8x100' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))', eval_time: 5h, exp_samples: [] }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 7h
+        exp_samples:
+          - { labels: '{alertname="HotStuffDiskFills"}', value: 1 }
+          - { labels: '{alertname="HotStuffArchiveDiskFills"}', value: 1 }
+
+  - name: disks fill within hours
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_data_free_bytes{job="hotstuff", instance="a", replica="r0"}', values: '100e9-5e8x60' }
+      - { series: 'hotstuff_archive_free_bytes{job="hotstuff", instance="b", replica="r1"}', values: '20e9-4e8x49 4e8x10' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffDiskFillsFast"}', value: 2 }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 55m
+        exp_samples:
+          - { labels: '{alertname="HotStuffDiskFillsFast"}', value: 2 }
+          - { labels: '{alertname="HotStuffArchiveDiskFull"}', value: 1 }
+
+  - name: one large file is written, or moved to cold storage
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_data_free_bytes{job="hotstuff", instance="a", replica="r0"}', values: '50e9x30 40e9x450' }
+      - { series: 'hotstuff_archive_free_bytes{job="hotstuff", instance="a", replica="r0"}', values: '50e9-1e6x30 90e9-1e6x450' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))', eval_time: 8h, exp_samples: [] }
+
+  - name: one archive keeps up, one is idle, and one is stuck
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_committed_height{job="hotstuff", instance="a", replica="r0"}', values: '100+600x30' }
+      - { series: 'hotstuff_archived_height{job="hotstuff", instance="a", replica="r0"}', values: '90+600x30' }
+      - { series: 'hotstuff_committed_height{job="hotstuff", instance="b", replica="r1"}', values: '100x30' }
+      - { series: 'hotstuff_archived_height{job="hotstuff", instance="b", replica="r1"}', values: '100x30' }
+      - { series: 'hotstuff_committed_height{job="hotstuff", instance="c", replica="r2"}', values: '100+600x30' }
+      - { series: 'hotstuff_archived_height{job="hotstuff", instance="c", replica="r2"}', values: '90+600x10 6090x20' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))', eval_time: 14m, exp_samples: [] }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="HotStuffArchiveBehind"}', value: 1 }
+
+  - name: daily backups end, and the only node that knows of them is down
+    interval: 1h
+    input_series:
+      - { series: 'hotstuff_last_backup_timestamp_seconds{job="hotstuff", instance="a", replica="r0"}', values: '0x23 86400x2 stale' }
+      - { series: 'hotstuff_last_backup_timestamp_seconds{job="hotstuff", instance="b", replica="r1"}', values: '0x52' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))', eval_time: 49h, exp_samples: [] }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 51h
+        exp_samples:
+          - { labels: '{alertname="HotStuffBackupOld"}', value: 1 }
+
+  - name: a backup was recorded with a clock that is a year ahead
+    interval: 1h
+    input_series:
+      - { series: 'hotstuff_last_backup_timestamp_seconds{job="hotstuff", instance="a", replica="r0"}', values: '31536000x3' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[3d]))'
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="HotStuffBackupOld"}', value: 1 }

@@ -11,9 +11,11 @@ ROOT = Path(__file__).resolve().parents[2]
 ADDRESS = sys.argv[1]
 REPLICAS = 4
 
-# These metrics may be absent: no exception may have occurred yet, and these replicas have no certificates and no typed service.
+# These metrics may be absent: no exception may have occurred yet, and these replicas have no certificates, no archive and no typed service.
 MAY_BE_MISSING = {
     "dotnet_exceptions_total",
+    "hotstuff_archive_free_bytes",
+    "hotstuff_archived_height",
     "hotstuff_expiry_timestamp_seconds",
     "hotstuff_requests_total",
     "hotstuff_request_time_seconds_total",
