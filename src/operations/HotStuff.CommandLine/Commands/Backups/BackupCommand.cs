@@ -72,6 +72,7 @@ internal sealed class BackupCommand : FileCommand
         file.Complete();
         await files.DeliverAsync();
         files.Report($"{path}: {description}");
+        await writer.ReportAsync(cancellationToken);
         return ExitCode.Ok;
     }
 
