@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -43,7 +44,10 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
         .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
 
     /// <summary>Where the replicas are that have moved since their epoch was drafted.</summary>
-    internal AddressBook? Addresses { get; init; }
+    internal AddressResolver? Addresses { get; init; }
+
+    /// <summary>The validators, at the addresses where they were found.</summary>
+    internal IReadOnlyList<Validator> Located => [.. Configuration.Validators.Select(Locate)];
 
     /// <summary>The observers, if <see cref="ClientOptions.AsksObservers"/> is set. Their statuses are only for display.</summary>
     internal IReadOnlyList<Follower> Observers { get; init; } = [];
@@ -63,6 +67,13 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
         ? null
         : $"the chain is halted: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
+
+    /// <summary>The moves that the epoch does not list yet, except those of replicas that were found elsewhere.</summary>
+    internal ReplicaMoves Unlisted(ReplicaMoves given) => given.Only(
+        Configuration.Terms.Nodes.Where(node => given.Apply(node) is var moved && moved != node && moved == Locate(node))
+            .Select(node => node.Replica));
+
+    private Validator Locate(Validator node) => Addresses?.Present(node) ?? node;
 
     private List<ReplicaId> Missing =>
         [.. Configuration.Committee.Members.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];

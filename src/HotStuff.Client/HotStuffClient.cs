@@ -146,7 +146,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
             return new ChainStatus(replicas.Configuration, await asked)
             {
                 Epochs = connection.Epochs,
-                Addresses = connection.Links.Addresses,
+                Addresses = connection.Addresses,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
                 WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands
@@ -154,7 +154,8 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
                     : [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
-                    .. next.Configuration.Validators.Zip(followers, (validator, status) => new Follower(validator, status))
+                    .. next.Configuration.Validators.Select(connection.Addresses.Present)
+                        .Zip(followers, (validator, status) => new Follower(validator, status))
                         .Where(follower => replicas.Configuration.Find(follower.Replica.Replica) is null),
                 ],
             };

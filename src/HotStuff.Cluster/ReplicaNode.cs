@@ -101,6 +101,11 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     IReadOnlyList<Founder> IEpochNode.Founders => Genesis.Founders;
 
+    bool IEpochNode.IsRemovedObserver => _opened.Epochs.IsRemovedObserver;
+
+    Validator IEpochNode.Locate(Validator validator) =>
+        validator.Replica == Self ? Description : _opened.Epochs.Addresses.Present(validator);
+
     private ILoggingAdapter Log => _opened.System.Log;
 
     /// <summary>Starts a node; it is serving clients on return.</summary>

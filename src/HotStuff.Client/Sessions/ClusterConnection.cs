@@ -13,9 +13,6 @@ internal sealed class ClusterConnection : IAsyncDisposable
     // A quorum ensures an honest estimate of the height. Without one the client proceeds, and at worst renews its session.
     private static readonly TimeSpan MaxWaitForQuorum = TimeSpan.FromMilliseconds(50);
 
-    // The old address of a replica that has moved may neither accept nor refuse a connection.
-    private static readonly TimeSpan SilenceOfMove = TimeSpan.FromMilliseconds(200);
-
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
     private readonly EpochTracker _epochTracker;
@@ -34,6 +31,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
         UnsignedClient = identity?.Client;
         Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
+        Addresses = new AddressResolver(options, Links);
         _epochTracker = new EpochTracker(trusted, Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
         Subscriptions = new Subscriptions(options, Links);
@@ -57,6 +55,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public ClientId? UnsignedClient { get; }
 
     public LinkPool Links { get; }
+
+    public AddressResolver Addresses { get; }
 
     public CommandPipeline Commands { get; }
 
@@ -180,7 +180,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public void AddressesCame(ReplicaLink link, AddressNotices notices)
     {
-        Links.Take(notices);
+        Addresses.Take(link, notices);
         Queries.Answered(link, notices);
     }
 
@@ -206,6 +206,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
         await _timer.DisposeAsync();
         Commands.End();
+        await Addresses.DisposeAsync();
         await Links.DisposeAsync();
         Commands.Dispose();
     }
@@ -228,22 +229,13 @@ internal sealed class ClusterConnection : IAsyncDisposable
         using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
-            var asked = (Epoch: Epoch.Genesis, Up: 0);
             while (true)
             {
                 var kept = Links.Kept;
                 await Task.WhenAll(kept.Select(link => Runtime.Relay(link.Tried)))
-                    .WaitAsync(SilenceOfMove, _options.TimeProvider, over.Token)
+                    .WaitAsync(AddressResolver.Silence, _options.TimeProvider, over.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-                // Ask every connected replica, because a faulty one may hide a notice.
-                var (latest, up) = (Links.Latest, Links.Latest.All.Count(link => link.IsUp));
-                if (up < latest.All.Length && (latest.Epoch > asked.Epoch || up > asked.Up))
-                {
-                    asked = (latest.Epoch, up);
-                    await Queries.ExchangeAsync(latest, [], timeout / 4, over.Token);
-                }
-
-                if (Hopeless is not null || (kept.All(link => link.Tried.IsCompleted) && _epochTracker.IsUpToDate && kept == Links.Kept))
+                if (Hopeless is not null || (Addresses.Advance() && _epochTracker.IsUpToDate && kept == Links.Kept))
                     return;
                 await Task.Delay(TickTimer.MinPeriod, _options.TimeProvider, over.Token);
             }
@@ -257,7 +249,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private void Tick()
     {
         Commands.Tick();
-        Links.AskAddresses();
+        Addresses.Advance();
         TryEnterLaterEpoch();
     }
 

@@ -9,7 +9,7 @@ namespace HotStuff.Client.Sessions;
 
 /// <summary>
 /// A connection to a replica's client port, for tools that exchange single frames. Unlike <see cref="ReplicaLink"/>, it has no send queue,
-/// does not reconnect, and verifies no signature. One send and one receive may be in flight at a time.
+/// does not reconnect, and verifies signatures only on request. One send and one receive may be in flight at a time.
 /// </summary>
 /// <remarks>Failures are <see cref="IOException"/>s, whose message follows the replica's name.</remarks>
 internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
@@ -17,6 +17,8 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
     private readonly PipeReader _reader = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 64 * 1024, leaveOpen: true));
     private readonly ArrayBufferWriter<byte> _output = new();
     private SequencePosition? _endOfLastFrame;
+    private ByteString _nonce = ByteString.Empty;
+    private Signed? _lastSigned;
 
     /// <summary>Why the replica refused the connection; null if it did not.</summary>
     public Refused.Types.Reason? Refusal { get; private set; }
@@ -28,7 +30,8 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
     /// <summary>Sends Hello, and waits for the Welcome.</summary>
     public async Task<Welcome> GreetAsync(Genesis genesis, ClientId? client, HostRuntime runtime, CancellationToken cancellation)
     {
-        await SendAsync(FrameType.Hello, HandshakeMessages.Hello(genesis, client, ConnectionStatements.NewNonce(runtime)), cancellation);
+        _nonce = ConnectionStatements.NewNonce(runtime);
+        await SendAsync(FrameType.Hello, HandshakeMessages.Hello(genesis, client, _nonce), cancellation);
         return await ReceiveAsync(Frame.MaxWelcomeBytes, cancellation) switch
         {
             (FrameType.Welcome, var welcome) => Parse(Parsers.Welcome, welcome),
@@ -36,6 +39,9 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
             _ => throw ProtocolError(),
         };
     }
+
+    public bool IsLastFrameSignedBy(ReplicaId replica, IIdentityKeys keys, ChainId chain) =>
+        _lastSigned is { } signed && ConnectionStatements.TryOpen(signed, keys, chain, replica, _nonce, out _, out _);
 
     public ValueTask SendAsync(FrameType type, IMessage message, CancellationToken cancellation)
     {
@@ -81,11 +87,9 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
 
     private (FrameType Type, ReadOnlySequence<byte> Message) Unwrap(FrameType type, ReadOnlySequence<byte> message)
     {
-        if (type == FrameType.Signed)
-        {
-            var signed = Parse(Parsers.Signed, message);
+        _lastSigned = type == FrameType.Signed ? Parse(Parsers.Signed, message) : null;
+        if (_lastSigned is { } signed)
             (type, message) = ((FrameType)signed.Type, new ReadOnlySequence<byte>(signed.Message.Memory));
-        }
 
         if (type != FrameType.Refused)
             return (type, message);

@@ -11,8 +11,6 @@ internal sealed class LinkPool : IAsyncDisposable
     // Latencies below this fraction of ResendAfter are jitter, and do not mark a gateway as slow.
     private const int JitterDivisor = 100;
 
-    private static readonly TimeSpan AddressPause = TimeSpan.FromSeconds(2);
-
     private readonly Lock _lock = new();
     private readonly ClientOptions _options;
     private readonly Func<Validator, IIdentityKeys, ReplicaLink> _connect;
@@ -21,12 +19,10 @@ internal sealed class LinkPool : IAsyncDisposable
     private readonly List<Task> _ended = [];
     private readonly HashSet<ReplicaId> _suggestedBy = [];
     private readonly EpochLinks? _guides;
-    private readonly AddressBook _addresses = new();
     private volatile EpochLinks _current;
     private volatile EpochLinks _latest;
     private ImmutableArray<ReplicaLink> _kept = [];
     private long _malformed;
-    private long _askedAddresses;
     private bool _isStarted;
     private uint _suggested;
     private int _last;
@@ -72,8 +68,6 @@ internal sealed class LinkPool : IAsyncDisposable
         }
     }
 
-    public AddressBook Addresses => _addresses;
-
     public int Up => _current.All.Count(link => link.IsUp);
 
     /// <summary>A slow gateway is skipped for this multiple of its latency, so f of them stall a client less than half the time.</summary>
@@ -109,34 +103,9 @@ internal sealed class LinkPool : IAsyncDisposable
         }
     }
 
-    /// <summary>Requests addresses if a replica is unreachable: it may have moved.</summary>
-    public void AskAddresses()
-    {
-        var kept = Kept;
-        if (kept.All(link => link.IsUp) || _options.TimeProvider.GetElapsedTime(Interlocked.Read(ref _askedAddresses)) < AddressPause)
-            return;
-        Interlocked.Exchange(ref _askedAddresses, _options.TimeProvider.GetTimestamp());
-        if (kept.Where(link => link.Welcome is { KnowsAddresses: true }).ToArray() is { Length: > 0 } able)
-            able[_options.Runtime.RandomBelow(able.Length)].TrySend(FrameType.AddressNotices, new AddressNotices());
-    }
-
-    /// <summary>Applies notices signed by the replicas that they describe.</summary>
-    public void Take(AddressNotices notices)
-    {
-        foreach (var encoded in notices.Encoded.Take(Committee.MaxSize))
-        {
-            if (AddressNotice.TryDecode(encoded.Memory) is not { } notice)
-                continue;
-            lock (_lock)
-            {
-                var links = _kept.Where(link => link.IsOf(notice)).ToList();
-                // A key that was replaced, or that only an epoch file names, must not displace the notice of the current key.
-                if (links.Count > 0 && links[0].IdentityKey is var key
-                    && (_latest.Configuration.Find(notice.Replica)?.IdentityKey ?? key) == key && _addresses.Take(notice, key))
-                    links.ForEach(link => link.Move(notice));
-            }
-        }
-    }
+    /// <summary>The entries of a link's replica in the current and upcoming epochs.</summary>
+    public IEnumerable<Validator> ListingsOf(ReplicaLink link) =>
+        new[] { _current, _latest, Next }.Select(epoch => epoch?.Configuration.Find(link.Replica)).OfType<Validator>().Where(link.IsTo);
 
     /// <summary>Enters a later epoch. Must not run concurrently with Send.</summary>
     public void Enter(EpochLinks next)
@@ -233,15 +202,16 @@ internal sealed class LinkPool : IAsyncDisposable
 
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];
 
-    /// <summary>Reuses a link if key and address are unchanged.</summary>
+    /// <summary>Reuses a link to the same key if it is up, whatever the epoch lists, or if its address is unchanged.</summary>
     private EpochLinks LinksTo(EpochConfiguration configuration, Height start = default)
     {
         return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], start);
 
         ReplicaLink LinkTo(Validator described)
         {
-            var validator = _addresses.Present(described);
-            return _kept.FirstOrDefault(link => link.IsTo(validator)) ?? _connect(validator, configuration.Identities);
+            var expected = _options.Genesis.Moves.Apply(described);
+            return _kept.FirstOrDefault(link => link.IsTo(expected) && (link.IsUp || link.Target.Address == expected.Address))
+                ?? _connect(expected, configuration.Identities);
         }
     }
 

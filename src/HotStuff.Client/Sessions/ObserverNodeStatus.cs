@@ -9,7 +9,8 @@ internal static class ObserverNodeStatus
         var epoch = chain.Configuration;
         if (epoch is not { ObserverOrder: { } order, ObserverIdentities: { } keys })
             return [];
-        var all = epoch.Observers.Select(observer => new ReplicaLink(observer, options, connection.UnsignedClient, keys, connection));
+        var all = epoch.Observers.Select(connection.Addresses.Present)
+            .Select(observer => new ReplicaLink(observer, options, connection.UnsignedClient, keys, connection));
         var links = new EpochLinks(epoch, [.. all], start: default) { Committee = order };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var running = links.All.Select(link => options.Runtime.Run(() => link.RunAsync(stop.Token))).ToList();
@@ -19,7 +20,7 @@ internal static class ObserverNodeStatus
             await Task.WhenAny(tried, Task.Delay(timeout / 2, options.TimeProvider, stop.Token));
             var answers = await connection.Queries.StatusAsync(
                 links, includeDigest: false, timeout / 2, includeEvidence: false, cancellation);
-            return [.. epoch.Observers.Zip(answers, (observer, status) => new Follower(observer, status))];
+            return [.. links.All.Zip(answers, (link, status) => new Follower(link.Target, status))];
         }
         finally
         {

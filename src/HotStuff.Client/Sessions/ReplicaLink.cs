@@ -19,10 +19,11 @@ internal sealed class ReplicaLink(
     // A replica with this backlog is skipped.
     private const int MaxQueuedBytes = 8 * 1024 * 1024;
 
+    public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Stable = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private volatile Validator _validator = validator;
     private readonly Genesis _genesis = options.Genesis;
@@ -55,17 +56,19 @@ internal sealed class ReplicaLink(
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;
 
-    /// <summary>Sets the address for the next attempt, and ends an attempt that hangs at the old one. Not thread-safe.</summary>
-    public void Move(AddressNotice notice)
+    /// <summary>Unless the link is up, ends its attempt or pause, and connects to another address. Not thread-safe.</summary>
+    public void Move(ReplicaAddress address)
     {
-        if (notice.Address == _validator.Address)
+        if (IsUp || address == _validator.Address)
             return;
-        _validator = _validator with { Address = notice.Address };
-        if (!IsUp)
-            _ = options.Runtime.CancelAsync(Interlocked.Exchange(ref _attempts, new Attempts()).Moved);
+        _validator = _validator with { Address = address };
+        _ = options.Runtime.CancelAsync(Interlocked.Exchange(ref _attempts, new Attempts()).Moved);
     }
 
-    public string IdentityKey => _validator.IdentityKey;
+    /// <summary>The replica, with the address that the link uses.</summary>
+    public Validator Target => _validator;
+
+    public IIdentityKeys Keys => keys;
 
     public string Address => _validator.Address.At(_validator.Address.Ports.Client);
 
@@ -96,10 +99,7 @@ internal sealed class ReplicaLink(
     public bool TrySubmit(Submit message) =>
         _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
 
-    public bool IsTo(Validator other) =>
-        other.Replica == Replica && other.IdentityKey == _validator.IdentityKey && other.Address == _validator.Address;
-
-    public bool IsOf(AddressNotice notice) => notice.Replica == Replica && notice.IsSigned(_genesis.ChainId, keys);
+    public bool IsTo(Validator other) => other.Replica == Replica && other.IdentityKey == _validator.IdentityKey;
 
     public bool TryAskHandovers(Epoch since)
     {
@@ -134,7 +134,8 @@ internal sealed class ReplicaLink(
             if (_time.GetElapsedTime(start) > Stable)
                 pause = FirstPause;
 
-            await Task.Delay(pause, _time, cancellation)
+            using var pausing = CancellationTokenSource.CreateLinkedTokenSource(cancellation, attempts.Moved.Token);
+            await Task.Delay(pause, _time, pausing.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
         }

@@ -38,6 +38,8 @@ internal sealed record Readiness(FormattableString? Problem)
             return $"it diverged from other replicas at block {diverged.Number}";
         var committee = node.Configuration.Committee;
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
+        if (node is IEpochNode { IsRemovedObserver: true })
+            return $"it was removed as an observer, and receives no more blocks";
         if (!committee.Contains(node.Self) && !isObserver)
             return $"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain";
         // An observer needs only one honest source.

@@ -24,8 +24,6 @@ internal static class NodeStartup
     {
         CheckSettings(settings, genesis, stateMachine);
         var next = environment.LoadNextEpoch(settings);
-        if (settings.MovedTo is null && genesis.Committee.Contains(signer.Replica))
-            RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(genesis.Validators[signer.Replica.Index]));
         var opened = environment.OpenStore(settings, genesis, signer.Replica);
         var store = wrap is null ? opened : wrap(opened);
         StepRecorder? recorder = null;

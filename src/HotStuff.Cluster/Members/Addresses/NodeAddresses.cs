@@ -22,9 +22,19 @@ internal sealed class NodeAddresses(Func<ReplicaId, EpochConfiguration?> epochOf
     /// <summary>Called with each notice that changes an address.</summary>
     public Action<AddressNotice>? Moved { get; set; }
 
-    /// <summary>Returns the validator with its announced address, if any.</summary>
-    public Validator Present(Validator validator) =>
-        NoticeOf(validator.Replica) is { } notice ? validator with { Address = notice.Address } : validator;
+    /// <summary>Returns a node with the address that applies without a notice.</summary>
+    public Func<Validator, Validator> Expected { get; init; } = node => node;
+
+    /// <summary>Returns the node with its announced address, or else the expected one.</summary>
+    public Validator Present(Validator node) =>
+        NoticeOf(node.Replica) is { } notice ? node with { Address = notice.Address } : Expected(node);
+
+    /// <summary>The date for a replica's own notice. It must supersede one that the replica signed while its clock was ahead.</summary>
+    public DateTimeOffset NextDateOf(ReplicaId self)
+    {
+        var known = Math.Min(NoticeOf(self)?.Number ?? 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() - 1);
+        return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), known + 1));
+    }
 
     public AddressNotices Exchange(AddressNotices notices)
     {
@@ -49,7 +59,7 @@ internal sealed class NodeAddresses(Func<ReplicaId, EpochConfiguration?> epochOf
 
         lock (_lock)
         {
-            var isMove = _book.Present(signer).Address != notice.Address;
+            var isMove = Present(signer).Address != notice.Address;
             if (isMove && _movedAt.TryGetValue(notice.Replica, out var last) && time.GetElapsedTime(last) < MovePause)
                 return;
             if (!_book.Take(notice, signer.IdentityKey) || !isMove)

@@ -21,8 +21,8 @@ internal sealed class EpochTransitions(
     {
         epochs.Enter(current);
         system.Log.Info(
-            current.Configuration.Find(self) is null
-                ? "epoch {0} begins with {1}, and this replica only follows it"
+            epochs.IsRemovedObserver ? "epoch {0} begins with {1}; this observer was removed, and receives no more blocks"
+                : current.Configuration.Find(self) is null ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,
             EpochReview.NodesOf(current.Configuration.Terms));

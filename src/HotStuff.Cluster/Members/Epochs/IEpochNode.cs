@@ -14,6 +14,12 @@ internal interface IEpochNode : IOperatedNode
 
     IReadOnlyList<Founder> Founders => [];
 
+    /// <summary>Whether this node was an observer, and has been removed. The validators send it nothing any more.</summary>
+    bool IsRemovedObserver => false;
+
+    /// <summary>Returns a validator with the address at which this node looks for it.</summary>
+    Validator Locate(Validator validator) => validator;
+
     /// <summary>Approves a next epoch with the replica's identity key.</summary>
     /// <remarks>A new key share may be stored next to the epoch's <paramref name="file"/>.</remarks>
     /// <returns>The approved epoch, and its new key file if one was created.</returns>

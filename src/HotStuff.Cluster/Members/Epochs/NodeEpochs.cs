@@ -16,6 +16,7 @@ internal sealed class NodeEpochs
     private readonly ReplicaId _self;
     private readonly TimeProvider _time;
     private readonly NodeSettings _settings;
+    private readonly ReplicaMoves _moves;
     private readonly IReplicaStore _store;
     private readonly EpochConfiguration? _next;
     private readonly ConcurrentDictionary<ReplicaId, IIdentityKeys> _replaced = new();
@@ -36,7 +37,8 @@ internal sealed class NodeEpochs
         HostRuntime runtime)
     {
         _time = runtime.Time;
-        Addresses = new NodeAddresses(LatestEpochOf, _time);
+        _moves = genesis.Moves;
+        Addresses = new NodeAddresses(LatestEpochOf, _time) { Expected = Expected };
         _self = signer.Replica;
         _signer = signer is ReplicaSigner own
             ? new KeyFileSigner(own, settings.KeyFile, (line, isProblem) => KeyFilesChanged?.Invoke(line, isProblem))
@@ -118,6 +120,9 @@ internal sealed class NodeEpochs
     /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
     public bool IsObserver => Known.Observers().Contains(_self);
 
+    /// <summary>Numbers are never reused, so an observer that has yet to join has one that the current epoch has not given out.</summary>
+    public bool IsRemovedObserver => IsObserver && _current.FindNode(_self) is null && _self.Index < _current.NextReplica;
+
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self
     {
@@ -134,7 +139,10 @@ internal sealed class NodeEpochs
                 + "set hotstuff.next-epoch-file to the file of the epoch in which it joins");
 
             // Notices do not count here, because anyone can replay an old one.
-            Validator Moved(Validator self) => self with { Address = self.Address with { Host = _settings.MovedTo ?? self.Address.Host } };
+            Validator Moved(Validator self) =>
+                Expected(self) is var expected && _settings.MovedTo is { } host
+                    ? expected with { Address = expected.Address with { Host = host } }
+                    : expected;
         }
     }
 
@@ -147,7 +155,8 @@ internal sealed class NodeEpochs
             var validators = Known.LinkedIn(_current.Epoch);
             var observers = validators.Any(validator => validator.Replica == _self) ? latest.Observers : [];
             var claims = validators.UnionBy(observers, node => node.Replica).Where(node => node.Replica != _self).Select(node =>
-                new AddressClaim(PeerAddressOf(node), PeerAddressOf(Addresses.Present(node)), latest.FindNode(node.Replica) is not null));
+                new AddressClaim(
+                    PeerAddressOf(Expected(node)), PeerAddressOf(Addresses.Present(node)), latest.FindNode(node.Replica) is not null));
             return Claims.Assign(PeerAddressOf(Self), [.. claims]);
         }
     }
@@ -169,7 +178,7 @@ internal sealed class NodeEpochs
     {
         var epochs = new NodeEpochs(settings, genesis, signer, store, known, next, latestVersion, runtime);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
-            throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer must stay at the address that the epoch lists");
+            throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer cannot announce a move: use hotstuff addresses");
 
         return epochs;
     }
@@ -188,7 +197,8 @@ internal sealed class NodeEpochs
     }
 
     /// <summary>Signs a notice of this replica's address.</summary>
-    public AddressNotice Notice(ReplicaAddress address) => AddressNotice.Create(_signer, _current.ChainId, address, _time.GetUtcNow());
+    public AddressNotice Notice(ReplicaAddress address) =>
+        AddressNotice.Create(_signer, _current.ChainId, address, Addresses.NextDateOf(_self));
 
     /// <summary>
     /// Verifies a validator's identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to
@@ -290,6 +300,17 @@ internal sealed class NodeEpochs
                 KeyFilesChanged?.Invoke(problem.Message, isProblem: true);
             return false;
         }
+    }
+
+    /// <summary>
+    /// Where a node is unless it announces a move: as the genesis file's addresses say, or else the latest known epoch. A replica that is
+    /// catching up must not use the addresses of the past epoch that it is in.
+    /// </summary>
+    private Validator Expected(Validator node)
+    {
+        var latest = Known.Chain.Latest;
+        var listed = (_next?.Epoch > latest.Epoch ? _next.FindNode(node.Replica) : null) ?? latest.FindNode(node.Replica) ?? node;
+        return _moves.Apply(node with { Address = listed.Address });
     }
 
     /// <summary>The latest proven epoch if it has this validator, or else the one before. Drafts do not count.</summary>

@@ -25,7 +25,8 @@ internal sealed class OpsMembership(
             if (!settings.Ops.Enabled || Current is not null || shutdown.HasBegun || epochs.IsObserver)
                 return false;
             var address = epochs.Self.Address;
-            var seeds = epochs.Current.Validators.Take(2).Select(validator => validator.Address.At(validator.Address.Ports.Ops)).ToList();
+            var seeds = epochs.Current.Validators.Take(2).Select(epochs.Addresses.Present)
+                .Select(seed => seed.Address.At(seed.Address.Ports.Ops)).ToList();
             _ops = OpsSystem.Start(settings, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.MemberSecurity);
             _ = _ops.FollowSeedsAsync(() => Join(feed));
             _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Current.NextReplica, feed), "feed");

@@ -158,9 +158,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
     public IEnumerable<string> Addresses(IEnumerable<Validator> validators) =>
         from validator in validators
         where Renewed.Contains(validator.Replica) && !Rotated.Contains(validator.Replica)
-        let ports = validator.Address.Ports
-        select $"{validator.Replica}: on {validator.Address.Host} with the ports {ports.Consensus} (replicas), {ports.Client} (clients), "
-            + $"{ports.Ops} (management cluster), {ports.Http} (HTTP) and {ports.Command} (operator commands); --base-port changes them";
+        select $"{validator.Replica}: {validator.Address.Describe()}; --base-port changes them";
 
     private string KeyFileOf(string file, ReplicaId replica)
     {

@@ -92,6 +92,12 @@ public sealed class NextEpoch
             Commitments = commitments is null ? current.Commitments : [.. commitments],
             Salvage = salvage,
         };
+        return After(current, terms);
+    }
+
+    /// <summary>Validates the terms as the successor of an epoch.</summary>
+    internal static NextEpoch After(EpochConfiguration current, EpochTerms terms)
+    {
         var next = EpochConfiguration.Create("the next epoch", terms.Normalized());
         return EpochRules.WhyNot(current, next) is { } problem
             ? throw new ConfigurationProblemException($"the next epoch: {problem}")

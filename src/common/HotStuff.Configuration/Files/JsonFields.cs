@@ -13,6 +13,8 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
     private readonly List<string> _asked = [];
     private bool _mustBePublic;
 
+    public string Json => element.GetRawText();
+
     /// <summary>Reads an owner-only file, and requires its format version.</summary>
     public static JsonFields LoadSecret(string path, int maxBytes, int version)
     {

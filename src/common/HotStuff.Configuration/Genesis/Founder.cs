@@ -3,8 +3,11 @@ namespace HotStuff.Configuration;
 /// <summary>An owner whose member file is in the genesis file. <c>hotstuff member check</c> has verified that file.</summary>
 internal sealed record Founder(string Name, string IdentityKey, string? Authority)
 {
+    /// <summary>The whole member file, which every copy of the genesis file keeps.</summary>
+    public string Json { get; private init; } = "{}";
+
     public static Founder Decode(JsonFields member) =>
-        new(member.Text("name"), member.Text("identityKey"), member.OptionalText("authority"));
+        new(member.Text("name"), member.Text("identityKey"), member.OptionalText("authority")) { Json = member.Json };
 
     /// <summary>Says what an epoch takes from this owner; null if nothing. A drafter could pair one's replica with another's key.</summary>
     public string? LossIn(EpochTerms current, EpochTerms next)

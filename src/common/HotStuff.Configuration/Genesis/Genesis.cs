@@ -18,7 +18,7 @@ public sealed class Genesis
     internal const string AskForRecentFile =
         "get a genesis file with the recent epochs from an owner whom you trust (hotstuff epoch status --genesis-out)";
 
-    private const int MaxBytesWithHandovers = 32 * MaxFileBytes;
+    internal const int MaxBytesWithHandovers = 32 * MaxFileBytes;
 
     /// <summary>Checks the terms. Errors name <paramref name="source"/>.</summary>
     internal Genesis(string source, EpochTerms terms)
@@ -67,6 +67,9 @@ public sealed class Genesis
     /// <summary>The ends of the epochs that the reader of this file trusts, in order. They are not part of the chain id.</summary>
     internal ImmutableArray<Handover> Handovers { get; private set; } = [];
 
+    /// <summary>Addresses that take precedence over those of every epoch. They are not part of the chain id.</summary>
+    internal ReplicaMoves Moves { get; private set; } = ReplicaMoves.None;
+
     /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(
@@ -98,6 +101,14 @@ public sealed class Genesis
     {
         var copy = (Genesis)MemberwiseClone();
         copy.Handovers = [.. handovers];
+        return copy;
+    }
+
+    /// <summary>A copy with other <see cref="Moves"/>.</summary>
+    internal Genesis With(ReplicaMoves moves)
+    {
+        var copy = (Genesis)MemberwiseClone();
+        copy.Moves = moves;
         return copy;
     }
 }

@@ -24,12 +24,19 @@ internal static class GenesisFile
     /// <summary>The key that holds the founders' member files. Only <c>hotstuff member check</c> reads them.</summary>
     internal const string Members = "members";
 
+    private const string Addresses = "addresses";
+    private const int MaxAddresses = 4 * Committee.MaxSize;
+
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static byte[] Encode(Genesis genesis)
     {
         var json = Encode(genesis.Terms);
+        if (genesis.Founders.Count > 0)
+            json[Members] = new JsonArray([.. genesis.Founders.Select(founder => JsonNode.Parse(founder.Json))]);
+        if (!genesis.Moves.IsEmpty)
+            json[Addresses] = Texts(genesis.Moves.Entries);
         if (!genesis.Handovers.IsEmpty)
             json[HandoverList.Key] = HandoverList.Encode(genesis.Handovers);
         return ToBytes(json);
@@ -78,8 +85,9 @@ internal static class GenesisFile
         if (members.Count > 0 && terms.Validators.All(validator => validator.ShareKey.Length == 0))
             throw new ConfigurationProblemException($"{file}: the key ceremony is unfinished; hotstuff member check continues it");
         var handovers = fields.Has(HandoverList.Key) ? HandoverList.Decode(fields) : [];
+        var moves = ReplicaMoves.Parse($"{file}: {Addresses}", fields.Has(Addresses) ? fields.Texts(Addresses, MaxAddresses) : []);
         fields.NoOthers();
-        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] }.Trusting(handovers);
+        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] }.Trusting(handovers).With(moves);
     }
 
     /// <summary>Decodes the JSON keys that all epochs have, without validating the values.</summary>

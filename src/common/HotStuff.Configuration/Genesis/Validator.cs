@@ -11,6 +11,9 @@ public sealed record ReplicaAddress(string Host, ReplicaPorts Ports)
 {
     /// <summary>Formats <c>host:port</c>, with IPv6 addresses in brackets.</summary>
     public string At(int port) => HostNames.WithPort(Host, port);
+
+    internal string Describe() => $"on {Host} with the ports {Ports.Consensus} (replicas), {Ports.Client} (clients), "
+        + $"{Ports.Ops} (management cluster), {Ports.Http} (HTTP) and {Ports.Command} (operator commands)";
 }
 
 /// <summary>A validator's public description.</summary>

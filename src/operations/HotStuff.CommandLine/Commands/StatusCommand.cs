@@ -24,13 +24,12 @@ internal sealed class StatusCommand : HostCommand
     {
         CommonOptions.RequireWritable(arguments, _json);
         var chain = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
-        var (epoch, answers) = chain;
-        var validators = epoch.Validators.Select(listed => chain.Addresses?.Present(listed) ?? listed).ToList();
+        var (validators, answers) = (chain.Located, chain.Replicas);
         var report = validators.Zip(answers, (validator, answer) => Report(validator, answer, answers, isObserver: false))
             .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, answers, isObserver: true)))
             .ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
-        Terminal.Output.Write(StatusTable.Of([.. validators], answers, chain.Observers));
+        Terminal.Output.Write(StatusTable.Of(validators, answers, chain.Observers));
 
         // The exit code says whether the chain is healthy, so no observer can change it.
         if (answers.OfType<NodeStatus>().Where(status => status.DivergedAt is not null).ToList() is [_, ..] diverged)

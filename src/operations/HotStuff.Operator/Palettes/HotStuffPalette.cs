@@ -2,6 +2,7 @@ using System.ComponentModel;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
@@ -93,7 +94,7 @@ public sealed class HotStuffPalette : ICommandPalette
     private static async Task<CommandAnswer> Leader(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
     {
         var status = await StatusAsync(context, cancellation);
-        var address = context.Node.Configuration.Find(status.Leader)!.Address;
+        var address = Locate(context, context.Node.Configuration.Find(status.Leader)!).Address;
         return CommandResult.Fields(new
         {
             Leader = status.Leader.ToString(),
@@ -108,15 +109,18 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var epoch = context.Node.Configuration;
         return CommandResult.Table(
-            epoch.Validators.Select(validator => new
+            epoch.Validators.Select(listed => Locate(context, listed)).Select(validator => new
             {
                 Replica = validator.Replica.ToString(),
                 Clients = validator.Address.At(validator.Address.Ports.Client),
                 IsThisNode = validator.Replica == context.Node.Self,
             }),
             $"epoch {epoch.Epoch.Number}: {epoch.Protocol}, {epoch.Signatures}, version {epoch.StateMachineVersion} of the state machine"
-            + (epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
+            + (context.Node is IEpochNode { IsRemovedObserver: true } ? $"; the observer {context.Node.Self} was removed"
+                : epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
     }
+
+    private static Validator Locate(OperatorContext context, Validator listed) => (context.Node as IEpochNode)?.Locate(listed) ?? listed;
 
     private static async Task<CommandAnswer> Peers(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
     {

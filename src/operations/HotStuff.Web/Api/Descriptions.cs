@@ -44,7 +44,7 @@ internal sealed record ClusterDescription(
             committee.Size,
             committee.MaxFaulty,
             committee.Quorum,
-            [.. epoch.Validators.Select(validator =>
+            [.. epoch.Validators.Select(listed => (node as IEpochNode)?.Locate(listed) ?? listed).Select(validator =>
                 new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))],
             epoch.Epoch.Number);
     }

@@ -52,6 +52,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "--refresh",
         "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
+    private readonly MoveOption _moves = new();
     private readonly MemberOptions _owners = new();
     private readonly LimitOptions _limits = new();
     private readonly Option<string?> _out = DraftFile.Option("; new keys are written next to it");
@@ -60,7 +61,7 @@ internal sealed class EpochDraftCommand : HostCommand
         : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
         _current.AddTo(this);
-        Add([_replace, _add, _remove, _rotate, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
+        Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
         Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);
     }
@@ -73,6 +74,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "hotstuff epoch draft --genesis genesis.json --add 1 --as-observers --hosts audit.example",
         "hotstuff epoch draft --genesis genesis.json --promote 4 --remove 3",
         "hotstuff epoch draft --genesis genesis.json --rotate 2",
+        "hotstuff epoch draft --genesis genesis.json --move 2=g.example",
         "hotstuff epoch draft --genesis genesis.json --state-machine-version 2",
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example --distributed",
         "hotstuff epoch draft --genesis genesis.json --refresh",
@@ -95,6 +97,7 @@ internal sealed class EpochDraftCommand : HostCommand
         CheckChanges(arguments);
         changes.RequireNamedOnce();
         var owners = _owners.Read(arguments) with { JoinAsObservers = changes.AddsObservers };
+        var moves = _moves.Read(arguments);
         var status = await _current.AskAsync(arguments, cancellationToken);
         if (status.WhyUnconfirmed is { } doubt)
             throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
@@ -124,6 +127,7 @@ internal sealed class EpochDraftCommand : HostCommand
             owners.AddTo(_limits.ReadNext(arguments, current.Limits), current),
             arguments.GetValue(_version),
             members?.Commitments);
+        next = moves.ListIn(next, current);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
         var plan = distributed ? EpochPlan.Of(next.Configuration, drafted.Renewed, arguments.GetValue(_refresh)) : null;
@@ -159,7 +163,7 @@ internal sealed class EpochDraftCommand : HostCommand
     private void CheckChanges(ParseResult arguments)
     {
         Option[] members = [_replace, _add, _remove, _rotate, _promote, .. _owners.All];
-        Option[] changes = [.. members, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
+        Option[] changes = [.. members, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
         if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)

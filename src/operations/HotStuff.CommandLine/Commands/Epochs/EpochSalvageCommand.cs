@@ -12,6 +12,7 @@ namespace HotStuff.CommandLine;
 internal sealed class EpochSalvageCommand : HostCommand
 {
     private readonly CurrentReplicas _current = new();
+    private readonly MoveOption _moves = new();
     private readonly Option<string?> _out = DraftFile.Option();
     private readonly Option<string?> _backup = NewOption.OptionalText(
         "--backup", "After hotstuff restore --lost-chain: continues from this backup, whatever the replicas report", "FILE");
@@ -29,7 +30,7 @@ internal sealed class EpochSalvageCommand : HostCommand
             + "when too many replicas have lost their last writes to recover on their own.")
     {
         _current.AddTo(this);
-        Add(_out, _backup, _ignore);
+        Add(_out, _backup, _ignore, _moves.Option);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
@@ -74,7 +75,8 @@ internal sealed class EpochSalvageCommand : HostCommand
 
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
         var isExact = arguments.IsGiven(_backup) || restored is not null;
-        var next = NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact));
+        var moves = status.Unlisted(_current.Read(arguments).Genesis.Moves).Then(_moves.Read(arguments));
+        var next = moves.ListIn(NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact)), current);
         next.Save(file);
 
         foreach (var replica in replicas)
@@ -86,6 +88,7 @@ internal sealed class EpochSalvageCommand : HostCommand
                 + $"then draft again with {string.Join(' ', holders.Select(holder => $"--ignore {holder.Index}"))}");
         }
 
+        Terminal.Lines(moves.Replicas.Select(moved => $"{moved} will be {next.Configuration.FindNode(moved)!.Address.Describe()}"));
         PrintDraft(file, next, from, isExact);
         return ExitCode.Ok;
     }

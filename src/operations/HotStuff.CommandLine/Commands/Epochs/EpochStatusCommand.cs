@@ -39,7 +39,7 @@ internal sealed class EpochStatusCommand : HostCommand
         if (arguments.GetValue(_out) is { } epochFile)
             status.Configuration.Save(epochFile);
         if (arguments.GetValue(_genesisOut) is { } genesisFile)
-            genesis.Trusting(status.Epochs!.Since(Epoch.Genesis)).Save(genesisFile);
+            genesis.Trusting(status.Epochs!.Since(Epoch.Genesis)).With(status.Unlisted(genesis.Moves)).Save(genesisFile);
         if (arguments.GetValue(_json) is { } file)
             await JsonReport.WriteAsync(file, report, cancellationToken);
 
@@ -112,7 +112,7 @@ internal sealed class EpochStatusCommand : HostCommand
             epoch.Signatures,
             epoch.StateMachineVersion,
             GenesisFile.Encode(epoch.Limits),
-            [.. epoch.Validators.Zip(status.Replicas, ReportOf)],
+            [.. status.Located.Zip(status.Replicas, ReportOf)],
             [.. status.Observers.Select(observer => ReportOf(observer.Replica, observer.Status))],
             [.. before?.Committee.Members.Except(epoch.Committee.Members).Select(member => member.Index) ?? []],
             independent >= epoch.Committee.Quorum,
