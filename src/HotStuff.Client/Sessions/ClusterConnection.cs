@@ -229,6 +229,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
+            Addresses.Advance();
             while (true)
             {
                 var kept = Links.Kept;

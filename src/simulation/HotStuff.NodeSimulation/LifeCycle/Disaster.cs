@@ -21,11 +21,13 @@ internal sealed class Disaster(NodeWorld world)
         // No restore brings back the blocks below the backup's checkpoint, so the archives must have them before the loss.
         if (world.Archives is { } archives)
             await archives.AuditAsync(Process);
-        await using var survivor = new ReconnectingClient(world.OptionsOf(Process) with { HistoryChanged = _ => _isClientTold = true });
+        var site = new NewSite(world, nodes);
+        await using var survivor = new ReconnectingClient(
+            site.OptionsOf(Process, backup.Epochs) with { HistoryChanged = _ => _isClientTold = true });
         await SubmitAsync(survivor);
         await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
 
-        var lostAt = await LoseAndRestoreAsync(nodes, backup);
+        var lostAt = await LoseAndRestoreAsync(nodes, backup, site);
         // A client presses for progress, which must wait for the owners.
         var submitted = SubmitAsync(survivor);
         await Process.Delay(Process.Machine.Dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
@@ -42,7 +44,7 @@ internal sealed class Disaster(NodeWorld world)
         await ResumeAsync(survivor, backup);
     });
 
-    private async Task<DateTimeOffset> LoseAndRestoreAsync(List<SimulatedNode> nodes, Backup backup)
+    private async Task<DateTimeOffset> LoseAndRestoreAsync(List<SimulatedNode> nodes, Backup backup, NewSite site)
     {
         world.Note($"all disks are lost at height {world.Chain.Height.Number}");
         world.Workload.Interrupt();
@@ -56,6 +58,7 @@ internal sealed class Disaster(NodeWorld world)
         var lostAt = Process.Time.GetUtcNow().AddDays(Process.Machine.Dice.Chance(100) ? 3 : 0);
         foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
             _backups.Restore(node, backup, lostAt);
+        site.MoveIn();
         starts.ForEach(start => start());
         return lostAt;
     }

@@ -59,6 +59,8 @@ internal sealed class Operator
             _world.AddNode(keys.CreateSigner(), joins: null);
     }
 
+    public void Distribute(ReplicaMoves moves) => Distributed = Distributed.With(moves);
+
     /// <summary>Null if the chain has no authorities.</summary>
     public ClientCredentials? Grant(
         SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
@@ -97,7 +99,8 @@ internal sealed class Operator
             {
                 var view = SalvageChoice.ViewFor(status, _process.Time.GetUtcNow());
                 var wanted = NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(view, from, isRestore: restored is not null));
-                await ChangeAsync("a salvage", _world.Member?.Drafts.Redraft(wanted) ?? wanted);
+                var draft = _world.Member?.Drafts.Redraft(wanted) ?? wanted;
+                await ChangeAsync("a salvage", status.Unlisted(Distributed.Moves).ListIn(draft, Current));
                 return;
             }
 
@@ -167,7 +170,7 @@ internal sealed class Operator
         if (_process.Machine.Dice.Chance(250))
         {
             _world.Note("the owners distribute a genesis file with that epoch");
-            Distributed = Genesis.Trusting(outcome.Status.Epochs!.Since(Epoch.Genesis));
+            Distributed = Genesis.Trusting(outcome.Status.Epochs!.Since(Epoch.Genesis)).With(outcome.Status.Unlisted(Distributed.Moves));
         }
     }
 

@@ -96,7 +96,7 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
 
     private async Task SignNoticesAsync()
     {
-        var addresses = new[] { Operator.AddressOf(Current.NextReplica), Operator.AddressOf(Dice.Below(world.Plan.Replicas)) };
+        var addresses = new[] { Operator.AddressOf(Current.NextReplica), world.Nodes[Dice.Below(world.Plan.Replicas)].Address };
         var time = process.Time.GetUtcNow().AddYears(Dice.Pick([0, 10, 10]));
         // A false address cuts the member's own replica off, which would end most of its other tactics.
         var notices = _guestKeys.TakeLast(2).Select(keys => Sign(keys, Dice.Chance(700) ? AddressOfGuest(0) : Dice.Pick(addresses)))

@@ -31,7 +31,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     public int Version { get; set; } = 1;
 
     /// <summary>The epoch in which the replica joins; null for a founder.</summary>
-    public NextEpoch? Joins { get; init; }
+    public NextEpoch? Joins { get; set; }
 
     /// <summary>The name of its Byzantine behaviour in the protocol; null if it follows the protocol.</summary>
     public string? Behaviour { get; set; }

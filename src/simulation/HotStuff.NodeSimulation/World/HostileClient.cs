@@ -57,7 +57,7 @@ internal sealed class HostileClient(
         {
             try
             {
-                var address = Operator.AddressOf(target.Index);
+                var address = world.Nodes[target.Index].Address;
                 var connection = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
                 await using var frames = new FrameConnection(connection);
                 var client = new HostileClient(world, process, connection, frames, target, dice);
@@ -176,7 +176,7 @@ internal sealed class HostileClient(
 
     private async Task IdleAsync()
     {
-        var address = Operator.AddressOf(replica.Index);
+        var address = world.Nodes[replica.Index].Address;
         for (var connections = 0; connections < 12; connections++)
             _ = await process.ConnectAsync(address.Host, address.Ports.Client, CancellationToken.None);
     }

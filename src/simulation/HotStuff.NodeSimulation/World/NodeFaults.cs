@@ -421,7 +421,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         Victim.IsByzantine = true;
         world.Note($"{Victim.Id} claims the address of {other.Id}");
         var process = world.NewProcess("mover");
-        var address = Operator.AddressOf(other.Id.Index);
+        var address = other.Address;
         var notice = AddressNotice.Create(Victim.Keys[0], world.Genesis.ChainId, address, process.Time.GetUtcNow());
         world.Launch(process, () => HotStuffClient.ExchangeAddressesAsync(world.OptionsOf(process), [notice], TimeSpan.FromSeconds(2)));
     }

@@ -74,6 +74,9 @@ internal sealed record NodePlan
     /// <summary>The blocks between the backup and the loss of a disaster.</summary>
     public required int LostBlocks { get; init; }
 
+    /// <summary>Whether the chain comes back from a disaster at new addresses.</summary>
+    public required bool LosesAddresses { get; init; }
+
     /// <summary>The tactics of the fault <c>member</c>.</summary>
     public required Tactics Tactics { get; init; }
 
@@ -128,6 +131,7 @@ internal sealed record NodePlan
             Events = [.. Enumerable.Range(0, dice.Between(2, 4)).Select(_ => dice.Pick(Enum.GetValues<LifeEvent>()))],
             LostBlocks = dice.Pick([4, 4, 20, 64]),
             Tactics = (Tactics)dice.Between(1, (int)Tactics.All),
+            LosesAddresses = dice.Chance(400),
         };
     }
 
