@@ -154,19 +154,47 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal(first, await File.ReadAllTextAsync(genesis));
     }
 
+    [Fact]
+    public async Task The_node_waits_for_the_volume_of_its_archive_and_admits_the_key_of_its_backup_job()
+    {
+        await ProvisionAsync("--archive", "/srv/archive", "--backups", "/srv/backups");
+
+        var settings = SettingsIn(Path.Combine(Out, "d.example", "node"));
+        var unit = await File.ReadAllLinesAsync(Path.Combine(Out, "d.example", "hotstuff.service"));
+        using var key = ClientKey.Load(Path.Combine(Out, "d.example", "node", "backup.key"));
+        Assert.Equal("/srv/archive/r3", settings.ArchiveDirectory);
+        Assert.Contains("RequiresMountsFor=/srv/archive", unit);
+        Assert.Contains("ReadWritePaths=/var/lib/hotstuff/node /srv/archive/r3", unit);
+        Assert.Equal($"{key}", Assert.Single(settings.BackupKeys));
+    }
+
+    [Fact]
+    public async Task In_Kubernetes_the_restore_has_the_volumes_of_the_node_and_the_backup_job_lacks_its_key()
+    {
+        var objects = await ManifestAsync("--hosts", "a", "--archive", "/archive", "--backups", "/backups");
+
+        var set = Assert.Single(objects.OfType<V1StatefulSet>()).Spec;
+        var patch = KubernetesYaml.Deserialize<V1StatefulSet>(await File.ReadAllTextAsync(Path.Combine(Out, "a", "restore.yaml")), strict: true);
+        var job = Assert.Single(objects.OfType<V1CronJob>()).Spec.JobTemplate.Spec.Template.Spec;
+        Assert.Equal(["data", "archive"], set.VolumeClaimTemplates.Select(claim => claim.Metadata.Name));
+        Assert.Contains(set.Template.Spec.Containers[0].VolumeMounts, mount => mount is { Name: "archive", MountPath: "/archive" });
+        Assert.Equivalent(set.Template.Spec.Containers[0].VolumeMounts, patch.Spec.Template.Spec.InitContainers[0].VolumeMounts);
+        Assert.Equal(["backup", "backup.key", "genesis.json"], job.Volumes.SelectMany(one => one.Secret?.Items ?? []).Select(item => item.Key));
+    }
+
     [SystemdFact]
     public async Task Systemd_accepts_the_unit_files()
     {
-        await ProvisionAsync("--signers");
+        await ProvisionAsync("--signers", "--archive", "/srv/archive", "--backups", "/srv/backups");
         // systemd checks that the executable exists.
-        var services = Directory.GetFiles(Path.Combine(Out, "a.example"), "*.service");
+        var services = Directory.GetFiles(Path.Combine(Out, "a.example"), "hotstuff*");
         foreach (var service in services)
         {
             var text = await File.ReadAllTextAsync(service);
             await File.WriteAllTextAsync(service, text.Replace("/usr/local/bin/hotstuff", "/bin/true", StringComparison.Ordinal));
         }
 
-        Assert.Equal(2, services.Length);
+        Assert.Equal(4, services.Length);
         var start = new ProcessStartInfo("systemd-analyze", ["verify", .. services]) { UseShellExecute = false, RedirectStandardError = true };
         using var verify = TestProcess.Start(start);
         // An unknown setting does not fail the check, so search the output. The machine's own services may have warnings, too.
@@ -188,7 +216,7 @@ public sealed class ProvisionTests : IDisposable
             objects.OfType<V1StatefulSet>().SelectMany(set => set.Spec.Template.Spec.Volumes).Where(volume => volume.Secret is not null),
             volume => Assert.Contains($"- name: {volume.Secret.SecretName}", kustomization));
         var files = kustomization.Where(line => line.StartsWith("  - ", StringComparison.Ordinal)).ToArray();
-        Assert.Equal(4 * 11, files.Length);
+        Assert.Equal(4 * 12, files.Length);
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(Out, file[4..])), file));
     }
 
@@ -248,6 +276,10 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--hosts has '10.0.0.300', which is not a valid IPv4 address", "--hosts", "a,10.0.0.300")]
     [InlineData("--hosts has 'b.example'; allowed with --kubernetes", "--hosts", "a,b.example", "--kubernetes")]
     [InlineData("--hosts names 2 hosts; allowed: 4", "--hosts", "a,b", "--protocol", "fast")]
+    [InlineData("--archive is 'archive'", "--hosts", "a", "--archive", "archive")]
+    [InlineData("--backups is '/a b'", "--hosts", "a", "--backups", "/a b")]
+    [InlineData("are both '/srv'", "--hosts", "a", "--archive", "/srv", "--backups", "/srv/")]
+    [InlineData("another volume at /data", "--hosts", "a", "--archive", "/data", "--kubernetes")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]
     public async Task An_invalid_cluster_is_rejected_and_leaves_no_files(string problem, params string[] arguments)
     {

@@ -63,6 +63,33 @@ public sealed class OwnProvisionTests : IDisposable
     }
 
     [Fact]
+    public async Task The_genesis_file_of_the_node_is_the_one_that_the_members_checked()
+    {
+        await _owners.FoundAsync();
+
+        (await ProvisionAsync("alpha")).Succeeded();
+
+        Assert.Equal(await File.ReadAllTextAsync(_owners.Genesis), await File.ReadAllTextAsync(Out("alpha", "alpha.example/node/genesis.json")));
+    }
+
+    [Fact]
+    public async Task A_new_machine_gets_the_new_addresses_but_an_assembler_cannot_hide_them_behind_the_fingerprint()
+    {
+        await _owners.FoundAsync();
+        (await _owners.CheckAsync("alpha")).Succeeded();
+        var fingerprint = ChainOffer.Load(_owners.Genesis).Fingerprint;
+        string[] provision = ["provision", "--genesis", _owners.Genesis, "--key", _owners.FileOf("alpha", "replica-0.key"), "--out", Out("alpha")];
+
+        (await InProcess.RunAsync("addresses", "--genesis", _owners.Genesis, "--move", "0=new.example,1=[::2]:22000", "--out", _owners.Genesis))
+            .Succeeded();
+
+        Assert.NotEqual(0, (await _owners.CheckAsync("beta")).ExitCode);
+        Assert.Contains("cannot confirm", (await InProcess.RunAsync([.. provision, "--fingerprint", fingerprint])).FailedWith(2), StringComparison.Ordinal);
+        (await InProcess.RunAsync(provision)).Succeeded();
+        Assert.Equal(["0=new.example", "1=[::2]:22000"], Genesis.Load(Out("alpha", "new.example/node/genesis.json")).Moves.Entries);
+    }
+
+    [Fact]
     public async Task Only_the_whole_fingerprint_is_accepted()
     {
         await _owners.FoundAsync();

@@ -62,6 +62,12 @@ internal sealed record Deployment(
             : $"'{directory.Replace("'", @"'\''", StringComparison.Ordinal)}'";
         var next = IsKubernetes ? [$"kubectl apply -k {quoted}"] : StartOf(machine, $"{quoted}/{machine.Name}");
         var where = IsKubernetes ? "" : !machine.IsIndependent ? ", for each machine" : $", on {machine.Validator.Address.Host}";
+        if (machine.ArchiveVolume is null)
+            Console.Out.WriteLine("no --archive: old blocks are deleted, and cannot be audited");
+        if (machine.BackupVolume is null)
+            Console.Out.WriteLine("no --backups: take backups yourself");
+        if (!Genesis.Moves.IsEmpty)
+            Console.Out.WriteLine("if the chain was lost, restore it first: docs/deploy/production.md, \"Restore on new machines\"");
         Console.Out.WriteLine($"next{where}:\n  {string.Join("\n  ", next)}");
     }
 

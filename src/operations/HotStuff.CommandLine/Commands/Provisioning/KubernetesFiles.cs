@@ -13,6 +13,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     public const int MaxName = MaxLabel - 11;
 
     private const string Manifest = "kubernetes.yaml";
+    private const string RestorePatch = "restore.yaml";
 
     /// <summary>The program's version, without the commit: a tag cannot contain a plus sign.</summary>
     private static string ImageTag => ProgramVersion.Text.Split('+')[0];
@@ -37,7 +38,20 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         // A budget cannot count the replicas of other owners.
         string[] budget = machines[0].IsIndependent ? [] : [Budget()];
         var exposed = machines.Where(machine => !CanBeService(machine.Validator.Address.Host)).Select(LoadBalancer);
-        TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", [.. budget, .. machines.Select(Replica), .. exposed]));
+        List<string> objects = [.. budget, .. machines.Select(Replica), .. exposed];
+        foreach (var machine in machines)
+        {
+            if (Array.Find([machine.ArchiveVolume, machine.BackupVolume], path => path is "/data" or "/tmp" or "/etc/hotstuff") is { } used)
+                throw ProblemException.Usage($"the pods have another volume at {used}; choose another directory");
+            var jobs = new KubernetesJobs(machine, ServiceOf(machine));
+            var own = Path.Combine(folder, machine.Name);
+            TextFiles.Create(Path.Combine(own, RestorePatch), jobs.RestorePatch());
+            TextFiles.Create(Path.Combine(own, ReplicaMachine.Node, KubernetesJobs.RestoreScript), jobs.RestoreScriptText());
+            if (machine.BackupVolume is not null)
+                objects.AddRange(jobs.BackupClaim(), jobs.BackupCronJob());
+        }
+
+        TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", objects));
         TextFiles.Create(Path.Combine(folder, "kustomization.yaml"), Kustomization(folder));
     }
 
@@ -102,6 +116,8 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         return $"""
             {place}resources:
             - {Manifest}
+            # To restore before the first start, remove the # from the next line.
+            #patches: [{string.Join(", ", machines.Select(machine => $"{{path: {machine.Name}/{RestorePatch}}}"))}]
             # The image of docker/Dockerfile, under the name by which the cluster finds it. Give each build a tag of its own: if a tag
             # moves, a pod that is rescheduled upgrades its replica unasked.
             images:
@@ -219,23 +235,32 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                         path: /readyz
                         port: {ports.Http}
                       timeoutSeconds: 5
-            {Confinement(ReplicaMachine.Node)}
+            {Confinement(ReplicaMachine.Node)}{ArchiveMount(machine)}
             {(machine.HasSigner ? Signer() : "")}      volumes:
                   - name: tmp
                     emptyDir:
                       medium: Memory
             {string.Join('\n', machine.Roles.Select(role => Secret(name, role)))}
               volumeClaimTemplates:
-              - metadata:
-                  name: data
-                spec:
-                  accessModes: [ReadWriteOnce]
-                  resources:
-                    requests:
-                      storage: 20Gi
-
+            {Claim("data", "20Gi")}{(machine.ArchiveVolume is null ? "" : Claim("archive", "100Gi"))}
             """;
     }
+
+    /// <summary>Continues the mounts of <see cref="Confinement"/>.</summary>
+    public static string ArchiveMount(ReplicaMachine machine) =>
+        machine.ArchiveVolume is { } volume ? $"\n        - name: archive\n          mountPath: {volume}" : "";
+
+    private static string Claim(string name, string size) =>
+        $"""
+          - metadata:
+              name: {name}
+            spec:
+              accessModes: [ReadWriteOnce]
+              resources:
+                requests:
+                  storage: {size}
+
+        """;
 
     private static string Signer() =>
         $"""
@@ -249,7 +274,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         """;
 
     /// <summary>A container's privileges and mounts. A shared /tmp would let the node debug the signer and read its keys.</summary>
-    private static string Confinement(string role) =>
+    public static string Confinement(string role) =>
         $"""
                 securityContext:
                   allowPrivilegeEscalation: false

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -33,10 +34,11 @@ internal sealed class OwnReplicaOptions
 
         var keyFile = arguments.GetValue(_key)
             ?? throw ProblemException.Usage($"{_key.Name} is missing; {_genesis.Name} needs the key file that hotstuff member check wrote");
-        var founding = ChainOffer.Load(genesisFile);
-        if (!founding.IsGenesis || founding.NeedsCeremony)
-            throw ProblemException.Usage($"{genesisFile} is an epoch file or an unfinished draft; allowed: a complete genesis file");
-        var genesis = new Genesis(genesisFile, founding.Terms);
+        var genesis = Genesis.Load(genesisFile);
+        var members = genesis.Founders.Select(one => Member.Decode(JsonFields.Parse(genesisFile, Encoding.UTF8.GetBytes(one.Json))));
+        var founding = ChainOffer.Of(genesisFile, genesis.Terms, [.. members]);
+        if (arguments.IsGiven(_fingerprints) && !(genesis.Moves.IsEmpty && genesis.Handovers.IsEmpty))
+            throw ProblemException.Usage($"{genesisFile} has new addresses or later epochs, which {_fingerprints.Name} cannot confirm");
         var epochFile = arguments.GetValue(_epoch);
         var next = epochFile is null ? null : NextEpoch.Load(epochFile);
         if (next is not null && next.Configuration.ChainId != genesis.ChainId)
@@ -46,24 +48,32 @@ internal sealed class OwnReplicaOptions
         foreach (var typed in arguments.GetValue(_fingerprints) ?? [])
             Fingerprint.Require(file!, offer.Fingerprint, typed);
 
-        var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, genesis.Signatures);
-        var validator = offer.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
+        var trusted = EpochChain.TrustedBy(genesis).Latest;
+        var latest = next?.Configuration.Epoch > trusted.Epoch ? next.Configuration : trusted;
+        var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, latest.Signatures);
+        var validator = latest.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
             ?? throw ProblemException.Usage(
                 $"{keyFile} has the keys of no replica in {file}; a replica that joined or got new keys later needs its {_epoch.Name}");
-        return new OwnReplica(genesis, founding, next, validator, keys, arguments.GetValue(_authority));
+        return new OwnReplica(genesis, founding, next, latest, genesis.Moves.Apply(validator), keys, arguments.GetValue(_authority));
     }
 }
 
 /// <summary>One owner's replica on an existing chain.</summary>
 internal sealed record OwnReplica(
-    Genesis Genesis, ChainOffer Founding, NextEpoch? Epoch, Validator Validator, ReplicaKeys Keys, string? AuthorityFile)
+    Genesis Genesis,
+    ChainOffer Founding,
+    NextEpoch? Epoch,
+    EpochConfiguration Latest,
+    Validator Validator,
+    ReplicaKeys Keys,
+    string? AuthorityFile)
 {
     public ClientKey? LoadAuthority()
     {
         if (AuthorityFile is null)
             return null;
         var authority = ClientKey.Load(AuthorityFile);
-        if ((Epoch?.Configuration.Limits ?? Genesis.Limits).Authorities?.Contains(authority.PublicKey.Span) == true)
+        if (Latest.Limits.Authorities?.Contains(authority.PublicKey.Span) == true)
             return authority;
         authority.Dispose();
         throw ProblemException.Usage($"{AuthorityFile} is no authority of this chain; only an epoch can add one");

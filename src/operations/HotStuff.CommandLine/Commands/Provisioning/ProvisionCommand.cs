@@ -13,6 +13,7 @@ internal sealed class ProvisionCommand : HostCommand
         "--hosts", "Host names or addresses of the machines, one for each replica, separated by commas", "HOST,HOST");
 
     private readonly OwnReplicaOptions _own = new();
+    private readonly HistoryOptions _history = new();
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The absolute path of your own .NET program on the machine, which then runs instead of hotstuff node", "PATH");
 
@@ -43,11 +44,11 @@ internal sealed class ProvisionCommand : HostCommand
 
     public ProvisionCommand()
         : base("provision", "Creates the deployment files for all machines of a new cluster, or for your own replica of a chain.") =>
-        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, _kubernetes, _ipv6, _days, .. OfNewChain]);
+        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, .. _history.All, _kubernetes, _ipv6, _days, .. OfNewChain]);
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff provision --hosts a.example,b.example,c.example,d.example --signers",
+        "hotstuff provision --hosts a.example,b.example,c.example,d.example --signers --archive /srv/archive --backups /srv/backups",
         "hotstuff provision --hosts hotstuff-0,hotstuff-1,hotstuff-2,hotstuff-3 --kubernetes",
         "hotstuff provision --genesis genesis.json --key replica-0.key --authority authority.key --signers --program /opt/ledger/Ledger",
     ];
@@ -108,17 +109,15 @@ internal sealed class ProvisionCommand : HostCommand
     {
         if (own.Validator.Address.Host.Equals(Deployment.Operator, StringComparison.OrdinalIgnoreCase))
             throw ProblemException.Usage($"the replica's host is '{Deployment.Operator}', which is reserved for the operator's folder");
-        ConfigurationFile.Replace(Path.Combine(desk, "genesis.json"), own.Founding.ToBytes());
+        own.Genesis.Save(Path.Combine(desk, "genesis.json"));
         var machine = MachineOf(arguments, own.Genesis, own.Validator, own);
         return new Deployment(own.Genesis, [(machine, own.Keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
     }
 
-    // The path is written into a unit, a shell script and a manifest, so it must need no quoting.
     private string? ProgramOf(ParseResult arguments) => arguments.GetValue(_program) switch
     {
         null => null,
-        ['/', _, ..] path when path.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-')
-            && !path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) => path,
+        var path when ReplicaMachine.IsPlainPath(path) && !path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) => path,
         var path => throw ProblemException.Usage(
             $"{_program.Name} is '{path}'; allowed: the absolute path of an executable, not a .dll, made of letters, digits and / . _ -"),
     };
@@ -129,9 +128,12 @@ internal sealed class ProvisionCommand : HostCommand
         // only one replica, so that port is free.
         var ports = validator.Address.Ports;
         var signerPort = ports == PortPlan.Default.Of(0) ? DefaultSignerPort : ports.Command + 1;
+        var (archive, backups) = _history.Read(arguments);
         return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers) ? signerPort : null, arguments.GetValue(_ipv6))
         {
             IsIndependent = own is not null,
+            ArchiveVolume = archive,
+            BackupVolume = backups,
             Epoch = own?.Epoch,
             Program = ProgramOf(arguments),
             StateMachine = arguments.GetValue(_machine),
@@ -202,6 +204,8 @@ internal sealed class ProvisionCommand : HostCommand
         var (replica, address) = (own.Validator.Replica, own.Validator.Address);
         Console.Out.WriteLine($"{directory}: private; {replica} of the chain {own.Genesis.Chain}, on {address.Host}");
         Console.Out.WriteLine(own.Epoch is { } next ? $"digest: {next.Digest}" : $"fingerprint: {own.Founding.Fingerprint}");
+        if (!own.Genesis.Moves.IsEmpty)
+            Console.Out.WriteLine($"new addresses, which that does not cover: {string.Join(", ", own.Genesis.Moves.Entries)}");
         Console.Out.WriteLine($"open to the other members: the ports {address.Ports.Consensus} and {address.Ports.Client}");
         if (own is { AuthorityFile: null, Genesis.Limits.Authorities: not null })
             Console.Out.WriteLine("no client has a grant: --authority was not given, so ask an authority for one");

@@ -36,13 +36,19 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
     public string? StateMachine { get; init; }
 
+    /// <summary>Where the volume of the archive is mounted; null without an archive.</summary>
+    public string? ArchiveVolume { get; init; }
+
+    /// <summary>Where the volume of the backups is mounted; null without daily backups.</summary>
+    public string? BackupVolume { get; init; }
+
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
     // The manual uses the same file name.
     private string KeyFile { get; } = $"replica-{validator.Replica.Index}.key";
 
-    private string? EpochFileName => Epoch is null ? null : EpochFile.NameOf(Epoch.Configuration.Epoch);
+    public string? EpochFileName => Epoch is null ? null : EpochFile.NameOf(Epoch.Configuration.Epoch);
 
     // Replicas on one machine share port numbers, so each binds its own loopback address.
     private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host : IsIPv6 ? "::" : "0.0.0.0";
@@ -60,12 +66,28 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : host is "localhost";
 
+    /// <summary>Whether a path is absolute, and needs no quoting in a unit, a shell script or a manifest.</summary>
+    public static bool IsPlainPath(string path) =>
+        path is ['/', _, ..] && path.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-');
+
+    /// <summary>The replica's folder on a volume. Unlike the mount point, it is missing while the volume is not mounted.</summary>
+    public string FolderOn(string volume) => $"{volume}/{validator.Replica}";
+
+    /// <summary>The arguments with which a command finds the chain, given the path of the node's folder.</summary>
+    public string ChainArguments(string node) =>
+        $"--genesis {node}/genesis.json{(EpochFileName is { } epoch ? $" --epoch {node}/{epoch}" : "")}";
+
+    /// <summary>The arguments of <c>hotstuff</c> in a script that passes its own arguments on to a restore.</summary>
+    public string RestoreArguments(string node, string data) =>
+        $"restore \"$@\" {ChainArguments(node)} --data {data}{(StateMachine is null ? "" : $" --machine {StateMachine}")}";
+
     public void Write(string parent, ReplicaKeys keys, CertificateIssuer issuer, int days, string httpToken)
     {
         var node = TextFiles.MakeSecretFolder(Path.Combine(parent, Name, Node));
         genesis.Save(Path.Combine(node, "genesis.json"));
         Epoch?.Save(Path.Combine(node, EpochFileName!));
-        TextFiles.Create(Path.Combine(node, Settings), SettingsText());
+        var backupKey = BackupVolume is null ? null : BackupJob.Write(node, this, FolderOn(BackupVolume));
+        TextFiles.Create(Path.Combine(node, Settings), SettingsText(backupKey));
         TextFiles.Create(Path.Combine(node, "ca.pem"), issuer.Certificate);
         TextFiles.CreateSecret(Path.Combine(node, "http.token"), httpToken);
         issuer.ForNode(validator.Address.Host, days).Save(Path.Combine(node, "tls"));
@@ -105,13 +127,13 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         ConfigurationFile.Replace(Path.Combine(node, "appsettings.json"), GenesisFile.ToBytes(json));
     }
 
-    private string SettingsText() =>
+    private string SettingsText(string? backupKey) =>
         $$"""
         # The settings of {{validator.Replica}} of the chain {{genesis.Chain}}, in the folder where its node runs:
         #   {{Program ?? $"hotstuff node --config {Settings}"}}
         hotstuff {
           genesis-file = "genesis.json"
-          data-directory = "data"{{(StateMachine is null ? "" : $"\n  machine = {StateMachine}")}}
+          data-directory = "data"{{(StateMachine is null ? "" : $"\n  machine = {StateMachine}")}}{{HistorySettings(backupKey)}}
           {{KeySettings}}{{(EpochFileName is { } epoch ? $"\n  next-epoch-file = \"{epoch}\"" : "")}}
 
           # Also connections on this machine are encrypted.
@@ -140,6 +162,10 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         }
 
         """;
+
+    private string HistorySettings(string? backupKey) =>
+        (ArchiveVolume is null ? "" : $"\n  archive-directory = \"{FolderOn(ArchiveVolume)}\"")
+        + (backupKey is null ? "" : $"\n  backup-keys = [\"{backupKey}\"]");
 
     private string KeySettings => HasSigner
         ? $$"""signer { address = "{{SignerAddress}}", token-file = "{{SignerToken}}" }"""

@@ -7,6 +7,22 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     public const string Home = "/var/lib/hotstuff";
 
     private const string Program = "/usr/local/bin/hotstuff";
+    private const string BackupUnit = "hotstuff-backup";
+
+    private const string BackupTimer =
+        """
+        [Unit]
+        Description=Daily HotStuff backup
+
+        [Timer]
+        OnCalendar=daily
+        RandomizedDelaySec=30min
+        Persistent=yes
+
+        [Install]
+        WantedBy=timers.target
+
+        """;
 
     // Omits MemoryDenyWriteExecute, because the JIT compiler needs memory that is writable and executable.
     private const string Sandbox =
@@ -40,23 +56,33 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     public void Write(string folder)
     {
         foreach (var role in machine.Roles)
-            TextFiles.Create(Path.Combine(folder, $"{UnitOf(role)}.service"), Unit(role));
+        {
+            var archive = role == ReplicaMachine.Node ? machine.ArchiveVolume : null;
+            TextFiles.Create(Path.Combine(folder, $"{UnitOf(role)}.service"), Unit(role, archive));
+        }
+
+        if (machine.BackupVolume is { } volume)
+        {
+            TextFiles.Create(Path.Combine(folder, $"{BackupUnit}.service"), BackupService(volume));
+            TextFiles.Create(Path.Combine(folder, $"{BackupUnit}.timer"), BackupTimer);
+        }
 
         TextFiles.Create(Path.Combine(folder, "install"), Script());
     }
 
-    private string Unit(string role) =>
+    /// <summary>systemd does not start a service while one of its ReadWritePaths is missing, and tries again.</summary>
+    private string Unit(string role, string? volume) =>
         $"""
         [Unit]
         Description=HotStuff {role} {machine.Validator.Replica}
         Wants=network-online.target
         After=network-online.target time-sync.target
-        StartLimitIntervalSec=0
+        StartLimitIntervalSec=0{(volume is null ? "" : $"\nRequiresMountsFor={volume}")}
 
         [Service]
         User={UnitOf(role)}
         WorkingDirectory={Home}/{role}
-        ReadWritePaths={Home}/{role}
+        ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}
         ExecStart={CommandOf(role)}
         Restart=on-failure
         RestartSec=5
@@ -70,6 +96,34 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
+    private string BackupService(string volume) =>
+        $"""
+        [Unit]
+        Description=HotStuff backup from {machine.Validator.Replica}
+        After={NodeUser}.service
+        RequiresMountsFor={volume}
+
+        [Service]
+        Type=oneshot
+        User={NodeUser}
+        ReadWritePaths={machine.FolderOn(volume)}
+        ExecStart=/bin/sh {Home}/{ReplicaMachine.Node}/{BackupJob.Script}
+        Restart=on-failure
+        RestartSec=15min
+
+        {Sandbox}
+
+        """;
+
+    private static string NodeUser => UnitOf(ReplicaMachine.Node);
+
+    private IEnumerable<string> Timers => machine.BackupVolume is null ? [] : [$"{BackupUnit}.timer"];
+
+    private IEnumerable<string> Volumes => new[] { machine.ArchiveVolume, machine.BackupVolume }.OfType<string>();
+
+    private IEnumerable<string> Programs =>
+        machine.Roles.Select(role => CommandOf(role).Split(' ')[0]).Union(Timers.Select(_ => Program), StringComparer.Ordinal);
+
     private string CommandOf(string role) => role == ReplicaMachine.Signer
         ? $"{Program} signer @{ReplicaMachine.SignerOptions}"
         : machine.Program ?? $"{Program} node --config {ReplicaMachine.Settings}";
@@ -78,23 +132,54 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         $"""
         #!/bin/sh
         # Sets up this machine, as root: a user for each service, the services, and their start with the machine.
+        # Any arguments go to hotstuff restore, which fills the data directory before the first start.
         set -eu
-        for program in {string.Join(' ', machine.Roles.Select(role => CommandOf(role).Split(' ')[0]).Distinct())}; do
+        for program in {string.Join(' ', Programs)}; do
           if ! [ -x $program ]; then echo "install: $program is missing: install the program first" >&2; exit 1; fi
         done
+        {string.Concat(Volumes.Select(RequireMounted))}caller=$PWD
         cd "$(dirname "$0")"
         if ! [ . -ef {Home} ]; then
           # Copying again would bring back keys and certificates that have been replaced.
-          if [ -e {Home}/node ]; then echo "install: {Home} has a replica already: run {Home}/install" >&2; exit 1; fi
+          if [ -e {Home}/node ]; then echo "install: {Home} has a replica already: run {Home}/install $*" >&2; exit 1; fi
           mkdir -p {Home}
           cp -R ./* {Home}
           cd {Home}
         fi
         chmod 755 .
         {string.Join("\n", machine.Roles.Select(UserOf))}
-        cp ./*.service /etc/systemd/system/
+        {string.Concat(Volumes.Select(MakeFolder))}{Restore()}
+        cp {string.Join(' ', Timers.Prepend("./*.service"))} /etc/systemd/system/
         systemctl daemon-reload
-        systemctl enable --now {string.Join(' ', machine.Roles.Select(UnitOf))}
+        systemctl enable --now {string.Join(' ', machine.Roles.Select(UnitOf).Concat(Timers))}
+
+        """;
+
+    private string Restore() =>
+        $"""
+        if [ $# -gt 0 ]; then
+          touch restoring
+          (cd "$caller" && runuser -u {NodeUser} -- {Program} {machine.RestoreArguments($"{Home}/node", $"{Home}/node/data")})
+        fi
+        # Replicas that start without their data would begin a new history, and acknowledge commands in it.
+        if [ -e restoring ] && ! [ -e node/data/CURRENT ]; then
+          echo "install: nothing is restored, so nothing was started: repeat the restore, or delete {Home}/restoring" >&2; exit 1
+        fi
+        rm -f restoring
+        """;
+
+    private static string RequireMounted(string volume) =>
+        $"""
+        if ! [ -d {volume} ] || (findmnt --fstab {volume} > /dev/null && ! mountpoint -q {volume}); then
+          echo "install: {volume} is missing or not mounted" >&2; exit 1
+        fi
+
+        """;
+
+    private string MakeFolder(string volume) =>
+        $"""
+        [ -d {machine.FolderOn(volume)} ] || mkdir -m 700 {machine.FolderOn(volume)}
+        chown -R {NodeUser}: {machine.FolderOn(volume)}
 
         """;
 

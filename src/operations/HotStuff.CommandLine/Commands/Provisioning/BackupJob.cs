@@ -1,0 +1,32 @@
+using HotStuff.Crypto;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The script that a timer or a CronJob runs to back up the chain from the owner's replica, and its key.</summary>
+internal static class BackupJob
+{
+    public const string Script = "backup";
+    public const string KeyFile = "backup.key";
+    public const int Kept = 7;
+
+    /// <summary>Writes both files into the node's folder, and returns the public key that the node must admit.</summary>
+    public static string Write(string node, ReplicaMachine machine, string folder)
+    {
+        using var key = ClientKey.Create(Path.Combine(node, KeyFile));
+        TextFiles.Create(
+            Path.Combine(node, Script),
+            $"""
+            #!/bin/sh
+            # Takes a backup. If that succeeds, deletes all but the newest {Kept} that this script has written.
+            set -eu
+            cd "$(dirname "$0")"
+            mkdir -p {folder}
+            rm -f {folder}/daily-*.backup.partial
+            hotstuff backup "{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup" \
+              {machine.ChainArguments(".")} --client-key {KeyFile} --from {machine.Validator.Replica.Index}
+            printf '%s\n' {folder}/daily-*.backup | head -n -{Kept} | xargs -r rm
+
+            """);
+        return $"{key}";
+    }
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics;
+
+namespace HotStuff.Host.Tests;
+
+/// <summary>Runs the generated <c>install</c> in a temporary folder, with shell functions in place of the system's commands.</summary>
+public sealed class InstallScriptTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+
+    private string Home => _directory.File("out/a");
+
+    public void Dispose() => _directory.Dispose();
+
+    [PlatformFact(Needs.Unix)]
+    public async Task The_services_start_only_after_the_nodes_user_has_restored_the_data()
+    {
+        (await InProcess.RunAsync("provision", "--hosts", "a", "--machine", "events", "--out", _directory.File("out"))).Succeeded();
+
+        Assert.DoesNotContain("systemctl", await InstallAsync(restore: "false", "damaged.backup"), StringComparison.Ordinal);
+        Assert.DoesNotContain("systemctl", await InstallAsync(restore: "true", "good.backup", "--dry-run"), StringComparison.Ordinal);
+        Assert.StartsWith("install: nothing is restored", await InstallAsync(restore: "true"), StringComparison.Ordinal);
+        Assert.Equal(
+            $"""
+            -u hotstuff -- /bin/sh restore good.backup --lost-chain --genesis {Home}/node/genesis.json --data {Home}/node/data --machine events
+            systemctl daemon-reload
+            systemctl enable --now hotstuff
+
+            """,
+            await InstallAsync(restore: $"mkdir -p {Home}/node/data/CURRENT", "good.backup", "--lost-chain"));
+    }
+
+    [PlatformFact(Needs.Unix)]
+    public async Task Nothing_is_installed_while_the_volume_of_the_archive_is_not_mounted()
+    {
+        (await InProcess.RunAsync("provision", "--hosts", "a", "--archive", _directory.Path, "--out", _directory.File("out"))).Succeeded();
+
+        Assert.Equal($"install: {_directory.Path} is missing or not mounted\n", await InstallAsync(restore: "true"));
+    }
+
+    private async Task<string> InstallAsync(string restore, params string[] arguments)
+    {
+        var script = (await File.ReadAllTextAsync($"{Home}/install"))
+            .Replace(SystemdFiles.Home, Home, StringComparison.Ordinal)
+            .Replace("/usr/local/bin/hotstuff", "/bin/sh", StringComparison.Ordinal)
+            .Replace("/etc/systemd/system", _directory.Path, StringComparison.Ordinal);
+        var system = $$"""
+            exec 2>&1
+            useradd() { :; }; chown() { :; }; findmnt() { :; }; mountpoint() { false; }
+            systemctl() { echo systemctl "$@"; }
+            runuser() { echo "$@"; {{restore}}; }
+            """;
+        using var shell = TestProcess.Start(new ProcessStartInfo("sh", ["-c", $"{system}\n{script}", $"{Home}/install", .. arguments])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        });
+        return await shell.StandardOutput.ReadToEndAsync();
+    }
+}
