@@ -11,6 +11,7 @@ public static class CommandLines
     {
         var words = line.Split('#')[0].Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .SkipWhile(word => word == "$" || IsVariable(word))
+            .TakeWhile(word => word != "|")
             .ToArray();
         return words switch
         {
