@@ -49,8 +49,12 @@ public sealed class CommandLineTests
     private static IEnumerable<string> OptionsOf(Command command, string path) =>
     [
         path,
-        .. command.Arguments.Select((argument, i) =>
-            $"{path} <{i + 1}: {argument.Arity.MinimumNumberOfValues} to {argument.Arity.MaximumNumberOfValues}>"),
+        // An argument may accept more than it did.
+        .. from argument in command.Arguments.Index()
+           let arity = argument.Item.Arity
+           from min in new[] { arity.MinimumNumberOfValues, 1 }.Where(min => min >= arity.MinimumNumberOfValues).Distinct()
+           from max in new[] { arity.MaximumNumberOfValues, 1 }.Distinct()
+           select $"{path} <{argument.Index + 1}: {min} to {max}>",
         .. command.Options.Where(option => !option.Hidden).SelectMany(
             option => option.Aliases.Prepend(option.Name), (option, name) => $"{path} {name}{(TakesValue(option) ? " VALUE" : "")}"),
         .. command.Subcommands.Where(below => !below.Hidden).SelectMany(below => OptionsOf(below, $"{path} {below.Name}")),

@@ -53,6 +53,32 @@ public sealed class StoredHistoryTests : IDisposable
     }
 
     [Theory]
+    [InlineData("archive")]
+    [InlineData("before.backup", "archive")]
+    [InlineData("data/replica-1")]
+    [Trait("Run", "long")]
+    public async Task The_copies_of_a_restored_chain_yield_its_last_entries_and_stay_unchanged(params string[] copies)
+    {
+        var chain = _files.Extract("format-4/restored");
+        var (before, saved) = (ContentOf(chain), $"{chain}/saved.backup");
+
+        var report = await RunAsync(chain, ["restore", .. copies.Select(copy => $"{chain}/{copy}"), "--save", saved]);
+
+        Assert.DoesNotContain("warning", report, StringComparison.Ordinal);
+        var page = await RunAsync(chain, "inspect", saved, "--key-value", "--json", "rows", "entries", "-n", "1000");
+        var expected = await File.ReadAllTextAsync($"{chain}/after.backup.expected");
+        Assert.Equal(JsonNode.Parse(expected)!["items"]!.ToJsonString(), JsonNode.Parse(page)!["items"]!.ToJsonString());
+        File.Delete(saved);
+        Assert.Equal(before, ContentOf(chain));
+
+        static List<string> ContentOf(string directory) =>
+        [
+            .. new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories)
+                .Select(file => $"{file.FullName} {file.Length} {file.LastWriteTimeUtc.Ticks}").Order(StringComparer.Ordinal),
+        ];
+    }
+
+    [Theory]
     [InlineData("before.receipt.json")]
     [InlineData("before.proof.json")]
     [InlineData("after.receipt.json")]
@@ -69,18 +95,21 @@ public sealed class StoredHistoryTests : IDisposable
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backup()
+    public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backups_and_its_archive()
     {
         var chain = _files.Extract("format-4/restored");
-        var (backup, next) = ($"{chain}/after.backup", $"{chain}/epoch-2.json");
+        var (backup, archive, next) = ($"{chain}/after.backup", $"{chain}/archive", $"{chain}/epoch-2.json");
         Directory.Delete($"{chain}/data", recursive: true);
         for (var i = 0; i < 4; i++)
-            await RunAsync(chain, "restore", backup, "--data", $"{chain}/data/replica-{i}", "--lost-chain");
+        {
+            string[] copies = i == 0 ? [$"{chain}/before.backup", archive] : i == 1 ? [archive] : [backup, archive];
+            await RunAsync(chain, ["restore", .. copies, "--data", $"{chain}/data/replica-{i}", "--lost-chain"]);
+        }
 
         try
         {
             (await HotStuffProcess.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();
-            await RunAsync(chain, "epoch", "salvage", "--backup", backup, "--out", next);
+            await RunAsync(chain, "epoch", "salvage", "--backup", backup, "--backup", archive, "--out", next);
             for (var i = 0; i < 3; i++)
                 await RunAsync(chain, "epoch", "approve", next, "--key", $"{chain}/replica-{i}.key", "--yes");
             await RunAsync(chain, "epoch", "submit", next);

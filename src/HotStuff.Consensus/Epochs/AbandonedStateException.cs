@@ -12,7 +12,7 @@ public sealed class AbandonedStateException : HotStuffException
         : base(
             $"this replica has executed height {executed.Number}, but the others ended epoch {ended.Number} without that block, "
             + "so the replica has blocks that the chain has abandoned. "
-            + "Copy its data directory if you want to inspect them, remove the directory, and start the replica again")
+            + "Move its data directory away and keep it, because it may be their only copy. Then start the replica again")
     {
     }
 }

@@ -65,14 +65,14 @@ internal sealed class OfflineState : IDisposable
     {
         progress ??= WorkProgress.None;
         using var stream = File.OpenRead(file);
-        var backup = new Backup(stream, file, genesis);
+        var backup = new Backup(stream, file, genesis, progress);
         RequireVersion(backup.Epochs.Latest, machine);
         var scratch = ScratchDirectory.Create();
         OfflineState? offline = null;
         try
         {
             var data = scratch.PathOf("data");
-            new Restoration(backup) { Progress = bytes => progress.Bytes("unpacked", bytes, backup.Length) }.Into(data, genesis);
+            new Restoration(backup) { Progress = progress }.Into(data, genesis);
             offline = new OfflineState(genesis, data, machine) { Progress = progress };
             if (!onlyCommitted && backup.Head != backup.Committed)
                 offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);

@@ -146,6 +146,9 @@ public sealed class StoreException : HotStuffException
 
     /// <summary>Whether only the entries of the state are damaged, which the next startup repairs.</summary>
     internal bool IsDamagedState { get; init; }
+
+    /// <summary>How the data is damaged, without the remedy, which suits only a replica of a running chain.</summary>
+    internal string? Damage { get; init; }
 }
 
 /// <summary>Opens stores by <see cref="Durability"/>.</summary>

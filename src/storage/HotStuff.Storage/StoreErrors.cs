@@ -6,11 +6,14 @@ namespace HotStuff.Storage;
 /// <summary>Storage errors, each with cause, location and remedy.</summary>
 internal static class StoreErrors
 {
-    // The advice to wipe the store is safe for at most f replicas at once, because a replica then recovers its signatures from its peers.
+    // An empty store is safe for at most f replicas at once, because a replica then recovers its signatures from its peers.
     public static StoreException Damaged(string what, string how, Exception? cause = null) => new(
-        $"{what} is damaged ({how}): check the disk, then remove the data directory and start again: the replica asks the others what it "
-        + "has signed, and fetches blocks and state from them. Never do this on more than f replicas at a time.",
-        cause!);
+        $"{what} is damaged ({how}): check the disk, then move the data directory away and start again: the replica asks the others what "
+        + "it has signed, and fetches blocks and state from them. Never do this on more than f replicas at a time.",
+        cause!)
+    {
+        Damage = $"the store is damaged ({how})",
+    };
 
     public static StoreException LostWrites(string directory, ulong flushed, ulong found) =>
         Damaged($"The store in {directory}", $"write {flushed} was flushed to its log, and write {found} is the last that can be read");

@@ -13,7 +13,8 @@ namespace HotStuff.Storage;
 /// </remarks>
 internal sealed class StoredRecord
 {
-    private const string FileName = "record.generation";
+    public const string FileName = "record.generation";
+
     private const int Interval = 1_000;
     private const int FileBytes = 1 + 28 + 8 + Digest.Size;
 

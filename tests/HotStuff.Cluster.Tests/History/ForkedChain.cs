@@ -72,18 +72,12 @@ internal sealed class ForkedChain
         return (manifest, certificate.Value, contents.WrittenSpan.ToArray());
     }
 
-    /// <summary>A backup with a checkpoint at height 2.</summary>
-    public MemoryStream BackupOf(List<Block> blocks, EpochChain epochs)
+    public MemoryStream BackupOf(List<Block> blocks, EpochChain epochs, int checkpointAt = 2)
     {
-        var (stream, (manifest, checkpoint, contents)) = (new MemoryStream(), CheckpointAfter(blocks[..2]));
+        var (stream, (manifest, checkpoint, contents)) = (new MemoryStream(), CheckpointAfter(blocks[..checkpointAt]));
         var file = new RecordFile(stream, "backup", Backup.FileType);
-        file.Begin(Genesis.ChainId);
-        foreach (var handover in epochs.Since(Epoch.Genesis))
-            file.Append(RecordKind.Handover, HandoverCodec.Encode(handover));
-        file.Append(RecordKind.Checkpoint, HistoryProofs.Encode(checkpoint));
-        file.Append(RecordKind.Manifest, manifest.Encoded.Span);
-        file.Append(RecordKind.Certificate, CertificateCodec.Encode(Certify(blocks[^1])));
-        foreach (var block in blocks.Skip(2).Reverse())
+        Backup.Begin(file, epochs, checkpoint, manifest, Certify(blocks[^1]));
+        foreach (var block in blocks.Skip(checkpointAt).Reverse())
             file.Append(RecordKind.Block, block.Encoded.Span);
         file.Append(RecordKind.Chunk, contents);
         file.Append(RecordKind.End, []);

@@ -259,7 +259,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private static StoreException Diverged(Height height) => new(
         $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
         + "it runs another state machine than the others, or its state machine is not deterministic (hotstuff rehearse finds the command); "
-        + "remove its data directory and start it again, and it fetches the right state");
+        + "move its data directory away and start it again, and it fetches the right state");
 
     /// <summary>
     /// The next bytes of the snapshot taken after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the

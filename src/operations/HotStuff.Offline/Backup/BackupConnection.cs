@@ -39,33 +39,42 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     /// <summary>Whether the replica has refused the key, so that a retry is useless.</summary>
     public bool IsDenied { get; private set; }
 
-    /// <summary>Connects if necessary, and returns one reply per request.</summary>
+    /// <summary>Returns one reply per request.</summary>
     public async Task<List<BackupReply>> AskAsync(IReadOnlyList<BackupRequest> requests, CancellationToken cancellation)
     {
-        try
+        List<BackupReply> replies = [];
+        for (var sent = 0; replies.Count < requests.Count;)
         {
-            if (_open is null)
-                await WithinAsync(ConnectTimeout, OpenAsync, cancellation);
-            List<BackupReply> replies = [];
-            for (var sent = 0; replies.Count < requests.Count;)
+            await ExchangeAsync(async timeout =>
             {
-                await WithinAsync(ReplyTimeout, async timeout =>
-                {
-                    for (; sent < Math.Min(requests.Count, replies.Count + MaxInFlight); sent++)
-                        await SendAsync(requests[sent], timeout);
-                    replies.Add(await ReceiveAsync(timeout));
-                }, cancellation);
+                for (; sent < Math.Min(requests.Count, replies.Count + MaxInFlight); sent++)
+                    await SendAsync(requests[sent], timeout);
+                replies.Add(await ReceiveAsync(timeout));
+            }, cancellation);
+        }
+
+        return replies;
+    }
+
+    /// <summary>Adds the epochs that this node proves, and returns its status.</summary>
+    public async Task<NodeStatus> AskStatusAsync(HistoryProofs proofs, CancellationToken cancellation)
+    {
+        NodeStatus? status = null;
+        await ExchangeAsync(async timeout =>
+        {
+            for (Epoch? known = null; known != proofs.History.LatestEpoch;)
+            {
+                known = proofs.History.LatestEpoch;
+                await _open!.SendAsync(FrameType.HandoversRequest, new HandoversRequest { Since = (ulong)known.Value.Number }, timeout);
+                var handovers = await ReceiveAsync(FrameType.Handovers, Parsers.Handovers, timeout);
+                if (handovers.Encoded.Any(encoded => proofs.Follow(encoded.Memory) is null))
+                    throw new IOException("it sent an invalid proof of an epoch");
             }
 
-            return replies;
-        }
-        catch (Exception problem)
-        {
-            await DisposeAsync();
-            if (problem is System.Net.Sockets.SocketException)
-                throw new IOException(problem.Message, problem);
-            throw;
-        }
+            await _open!.SendAsync(FrameType.StatusRequest, new StatusRequest(), timeout);
+            status = WireValues.Status(Replica, await ReceiveAsync(FrameType.StatusReply, Parsers.StatusReply, timeout));
+        }, cancellation);
+        return status!;
     }
 
     public async ValueTask DisposeAsync()
@@ -74,6 +83,24 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
             return;
         _open = null;
         await open.DisposeAsync();
+    }
+
+    /// <summary>Connects if necessary, and closes the connection if the exchange fails.</summary>
+    private async Task ExchangeAsync(Func<CancellationToken, Task> exchange, CancellationToken cancellation)
+    {
+        try
+        {
+            if (_open is null)
+                await WithinAsync(ConnectTimeout, OpenAsync, cancellation);
+            await WithinAsync(ReplyTimeout, exchange, cancellation);
+        }
+        catch (Exception problem)
+        {
+            await DisposeAsync();
+            if (problem is System.Net.Sockets.SocketException)
+                throw new IOException(problem.Message, problem);
+            throw;
+        }
     }
 
     private async Task WithinAsync(TimeSpan bound, Func<CancellationToken, Task> work, CancellationToken cancellation)
@@ -128,14 +155,19 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
 
     private async Task<BackupReply> ReceiveAsync(CancellationToken cancellation)
     {
+        var reply = await ReceiveAsync(FrameType.BackupReply, Parsers.BackupReply, cancellation);
+        IsDenied |= reply.IsDenied;
+        return reply.IsDenied ? throw new IOException("it does not accept this key") : reply;
+    }
+
+    private async Task<T> ReceiveAsync<T>(FrameType expected, MessageParser<T> parser, CancellationToken cancellation)
+        where T : class, IMessage<T>
+    {
         while (await _open!.ReceiveAsync(MaxReplyBytes, cancellation) is var (type, message))
         {
             // A replica sends some frames to every client.
-            if (type != FrameType.BackupReply)
-                continue;
-            var reply = FrameConnection.Parse(Parsers.BackupReply, message);
-            IsDenied |= reply.IsDenied;
-            return reply.IsDenied ? throw new IOException("it does not accept this key") : reply;
+            if (type == expected)
+                return FrameConnection.Parse(parser, message);
         }
 
         throw new IOException("it closed the connection, as binaries without support for backups do");

@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
@@ -47,6 +48,19 @@ internal sealed class BackupSources(IReadOnlyList<BackupConnection> replicas, Ti
         }
 
         return replies.Count > 0 ? replies : throw Failure(what, problems);
+    }
+
+    /// <summary>Adds the epochs that the only source proves, and returns its status.</summary>
+    public async Task<NodeStatus> AskOnlySourceAsync(HistoryProofs proofs)
+    {
+        try
+        {
+            return await replicas.Single().AskStatusAsync(proofs, cancellation);
+        }
+        catch (IOException failure)
+        {
+            throw Failure("its status", [$"{replicas[0].Replica}: {failure.Message}"]);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -40,6 +40,9 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
 
     private EpochChain Epochs => _proofs.Epochs.Chain;
 
+    /// <summary>Whether the source itself says how far the chain is. The validators may be lost, or restored to an earlier block.</summary>
+    private bool IsSourceAlone => AcceptsStale && From is not null;
+
     /// <exception cref="IOException">The replicas do not supply the backup, or writing fails.</exception>
     public async Task WriteAsync(CancellationToken cancellation)
     {
@@ -59,6 +62,14 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
 
     /// <summary>Call it once the backup is verified and stored.</summary>
     public Task ReportAsync(CancellationToken cancellation) => BackupReport.SendAsync(options, _status!, From, key, cancellation);
+
+    /// <summary>Where to find a node and its key. Without validators, only the operator's epoch file may list an observer.</summary>
+    public static EpochConfiguration NewestEpochOf(ClientOptions options, ChainStatus status) =>
+        status.WhyUnconfirmed is not null
+        && (options.EpochFile is { } file ? NextEpoch.Load(file).Configuration : options.KnownEpoch) is { } given
+        && given.Epoch > status.Configuration.Epoch
+            ? given
+            : status.Configuration;
 
     private static BackupRequest Request(Kind kind, Digest subject, long number = 0, ReadOnlyMemory<byte> argument = default) => new()
     {
@@ -98,6 +109,8 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     {
         await using var sources = new BackupSources(ConnectionsTo(await AskStatusAsync(cancellation)), options.TimeProvider, cancellation);
         var offers = await sources.AskAllAsync("a checkpoint", new BackupRequest { Kind = Kind.Checkpoint });
+        if (IsSourceAlone)
+            await sources.AskOnlySourceAsync(_proofs);
         BackupSourceException? failure = null;
         foreach (var checkpoint in Rank(offers))
         {
@@ -142,21 +155,13 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     {
         var manifest = checkpoint is null ? null : await FetchManifestAsync(sources, checkpoint);
         // Ask again, so that the last block is not below the checkpoint.
-        var last = HighestCertificate(await AskStatusAsync(cancellation));
+        var last = HighestCertificate(
+            IsSourceAlone ? [await sources.AskOnlySourceAsync(_proofs)] : (await AskStatusAsync(cancellation)).Replicas);
 
-        _file.Begin(options.Genesis.ChainId);
-        foreach (var handover in Epochs.Since(Epoch.Genesis))
-            _file.Append(RecordKind.Handover, HandoverCodec.Encode(handover));
-        if (checkpoint is not null)
-        {
-            _file.Append(RecordKind.Checkpoint, HistoryProofs.Encode(checkpoint));
-            _file.Append(RecordKind.Manifest, manifest!.Encoded.Span);
-        }
-
-        _file.Append(RecordKind.Certificate, CertificateCodec.Encode(last));
+        Backup.Begin(_file, Epochs, checkpoint, manifest, last);
         await CopyBlocksAsync(sources, last.Block, checkpoint);
         if (manifest is not null)
-            await CopyStateAsync(sources, new BackupSnapshot(_file, _file.Length, manifest, options.Genesis.ChainId, _proofs.Epochs));
+            await CopyStateAsync(sources, new BackupSnapshot(_file, _file.Length, checkpoint!, manifest, _proofs.Epochs));
         _file.Append(RecordKind.End, []);
     }
 
@@ -165,9 +170,13 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         // Later requests must not lead to another history than the first.
         var known = Epochs.End is null ? options : options with { Genesis = options.Genesis.Trusting(Epochs.Since(Epoch.Genesis)) };
         var status = await HotStuffClient.AskStatusAsync(known, includeDigest: false, AnswerBound, cancellation: cancellation);
-        if (status.Replicas.All(replica => replica is null))
-            throw new BackupSourceException($"no replica answers within {AnswerBound.TotalSeconds:0} s", isFinal: true);
-        if (status.WhyOutdated is { } outdated)
+        if (!IsSourceAlone && status.Replicas.All(replica => replica is null))
+        {
+            throw new BackupSourceException(
+                $"no replica answers within {AnswerBound.TotalSeconds:0} s; if an observer is left, use --from and --force", isFinal: true);
+        }
+
+        if (!IsSourceAlone && status.WhyOutdated is { } outdated)
             throw new BackupSourceException(outdated);
         if (!AcceptsStale && status.WhyUnconfirmed is { } doubt)
             throw new BackupSourceException($"{doubt}; use --force for a backup that may lack acknowledged commands");
@@ -178,15 +187,16 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
 
     private List<BackupConnection> ConnectionsTo(ChainStatus status)
     {
-        var epoch = status.Configuration;
+        var epoch = IsSourceAlone ? NewestEpochOf(options, status) : status.Configuration;
         var replicas = From is { } only
-            ? [epoch.FindNode(only) ?? throw new BackupSourceException($"epoch {epoch.Epoch.Number} has no {only}", isFinal: true)]
+            ? [epoch.FindNode(only) ?? throw new BackupSourceException(
+                $"epoch {epoch.Epoch.Number} has no {only}: if a later epoch added it, name that file with --epoch", isFinal: true)]
             : epoch.Validators.Where((_, position) => status.Replicas[position] is not null);
         return [.. replicas.Select(replica => new BackupConnection(options, epoch, status.Addresses?.Present(replica) ?? replica, key))];
     }
 
     /// <summary>Any quorum includes an honest replica whose highest certified block extends every acknowledged block.</summary>
-    private QuorumCertificate HighestCertificate(ChainStatus status) => status.Replicas
+    private QuorumCertificate HighestCertificate(IEnumerable<NodeStatus?> reports) => reports
         .Select(replica => replica?.HighestCertified)
         .OfType<QuorumCertificate>()
         .Where(certificate => certificate.Statement.Epoch == Epochs.Latest.Epoch)

@@ -5,8 +5,8 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>Fills the empty stores of a replica from a <see cref="Backup"/> (docs/operate/backup.md).</summary>
-internal sealed class Restoration(Backup backup)
+/// <summary>Fills the empty stores of a replica from a <see cref="ProvenHistory"/> (docs/operate/backup.md).</summary>
+internal sealed class Restoration(ProvenHistory history)
 {
     private const long CacheBytes = 8 * 1024 * 1024;
 
@@ -16,76 +16,63 @@ internal sealed class Restoration(Backup backup)
     /// </summary>
     public DateTimeOffset? ChainLostAt { get; init; }
 
-    /// <summary>Receives the offset that has been read.</summary>
-    public Action<long> Progress { get; init; } = _ => { };
+    public WorkProgress Progress { get; init; } = WorkProgress.None;
 
     /// <summary>Restores into a data directory, which must be empty or absent. It is left empty if the restore fails.</summary>
     public void Into(string directory, Genesis genesis)
     {
-        directory = Path.GetFullPath(directory);
-        // A new file system has lost+found.
-        if (Directory.Exists(directory) && Directory.GetFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found"))
-            throw new StoreException($"{directory} is not empty, and a restore never overwrites data: move its contents away first");
-        // The directory may be a mount point, which cannot be replaced by renaming.
-        var staging = Path.Combine(directory, RestoredStore.Staging);
-        try
-        {
-            using var store = ReplicaStores.Open(staging, Durability.Fsync, genesis.ChainId, genesis.Limits);
-            Into(store, new RocksDisk(Path.Combine(staging, "state"), CacheBytes));
-        }
-        catch when (Directory.Exists(staging))
-        {
-            Directory.Delete(staging, recursive: true);
-            throw;
-        }
+        using var target = new NewDirectory(directory);
+        Into(target, genesis);
+    }
 
-        foreach (var entry in Directory.GetFileSystemEntries(staging))
-            Directory.Move(entry, Path.Combine(directory, Path.GetFileName(entry)));
-        NewFile.FlushName(staging);
-        Directory.Delete(staging);
-        NewFile.FlushName(staging);
+    public void Into(NewDirectory target, Genesis genesis)
+    {
+        using (var store = ReplicaStores.Open(target.Path, Durability.Fsync, genesis.ChainId, genesis.Limits))
+            Into(store, new RocksDisk(Path.Combine(target.Path, "state"), CacheBytes));
+        target.Complete();
     }
 
     public void Into(IReplicaStore store, IStateDisk disk)
     {
-        foreach (var handover in backup.Epochs.Since(Epoch.Genesis))
+        foreach (var handover in history.Epochs.Since(Epoch.Genesis))
             store.Keep(handover);
         CopyState(store, disk);
-        foreach (var block in backup.ReadBlocks())
+        foreach (var block in history.ReadBlocks())
         {
-            if (block.Height <= backup.Committed.Height)
+            if (block.Height <= history.Committed.Height)
                 store.Commit([block]);
             else
                 store.Put([block]);
+            Progress.Count("restored", "blocks", block.Height.Number, history.Last.Height.Number);
         }
 
         // Without a record, the replica asks the others what it has signed, as it does with an empty disk.
         if (ChainLostAt is { } time)
-            store.Persist(SafetyRecord.Initial(backup.Certificate) with { Floor = Salvage.ViewAt(time) });
+            store.Persist(SafetyRecord.Initial(history.Certificate) with { Floor = Salvage.ViewAt(time) });
         store.Flush();
     }
 
     private void CopyState(IReplicaStore store, IStateDisk disk)
     {
-        var manifest = backup.Snapshot?.Manifest;
-        using var chunks = manifest is null ? null : store.Snapshots.Fetch(manifest, backup.Checkpoint!);
-        using (var database = backup.Snapshot?.IsPaged() == true ? disk.Open(Checkpoints.NameOf(manifest!.Height, manifest.Block)) : null)
+        var manifest = history.Snapshot?.Manifest;
+        using var chunks = manifest is null ? null : store.Snapshots.Fetch(manifest, history.Checkpoint!);
+        using (var database = history.Snapshot?.IsPaged() == true ? disk.Open(Checkpoints.NameOf(manifest!.Height, manifest.Block)) : null)
         using (var entries = database is null ? null : new EntryLoader(database))
         {
-            var index = 0;
-            foreach (var record in backup.ReadState())
+            var (index, bytes) = (0, 0L);
+            foreach (var record in history.ReadState())
             {
                 if (record.Kind == RecordKind.Chunk)
                     chunks!.Add(index++, record.Content.Span);
                 else
                     entries!.AddPage(record.Content.Span);
-                Progress(record.Next);
+                Progress.Bytes("restored", bytes += record.Content.Length);
             }
 
             entries?.Commit();
         }
 
         if (chunks?.Complete() is not null)
-            store.Restart(backup.Snapshot!.ReadRoot());
+            store.Restart(history.Snapshot!.ReadRoot());
     }
 }

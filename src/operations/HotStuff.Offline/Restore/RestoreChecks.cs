@@ -6,26 +6,34 @@ namespace HotStuff.Offline;
 internal static class RestoreChecks
 {
     /// <summary>A seeded replica learns from the others what it has signed, so they must still know that.</summary>
-    public static string? WhyNotRunning(Backup backup, ChainStatus status) =>
-        status.Epochs is { } epochs && backup.WhyNotIn(epochs) is { } problem
-            ? $"the backup cannot seed a replica: {problem}. Use a newer backup, or start the replica with an empty data directory"
-        : CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.Quorum
+    public static string? WhyNotRunning(ProvenHistory history, ChainStatus status) =>
+        status.Epochs is { } epochs && history.WhyNotIn(epochs) is { } problem
+            ? $"these copies cannot seed a replica: {problem}. Use a newer backup, or start the replica with an empty data directory"
+        : CountIntact(history, status) is var intact && intact >= status.Configuration.Committee.Quorum
             ? null
-            : $"{intact} replicas are running with the backup's blocks, and {status.Configuration.Committee.Quorum} are needed to "
+            : $"{intact} replicas are running with these blocks, and {status.Configuration.Committee.Quorum} are needed to "
                 + "tell this one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
 
     /// <summary>One faulty replica must not be able to prevent the restore, so only a proof or f+1 reports count.</summary>
-    public static string? WhyNotLost(Backup backup, ChainStatus status) =>
-        status.Configuration.Epoch > backup.Epochs.Latest.Epoch
-            ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the backup is of epoch "
-                + $"{backup.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or use a newer backup"
-        : status.Epochs is { } epochs && backup.WhyNotIn(epochs) is { } problem ? problem
-        : CountIntact(backup, status) is var intact && intact >= status.Configuration.Committee.OneHonest
-            ? $"{intact} replicas are running with the backup's blocks, so the chain is not lost: start this replica with an empty data "
-                + "directory, or restore without --lost-chain"
+    public static string? WhyNotLost(ProvenHistory history, ChainStatus status) =>
+        status.Configuration.Epoch > history.Epochs.Latest.Epoch
+            ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the copies end in epoch "
+                + $"{history.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or add a newer copy"
+        : status.Epochs is { } epochs && history.WhyNotIn(epochs) is { } problem ? problem
+        : CountIntact(history, status) is var intact && intact >= status.Configuration.Committee.OneHonest
+            ? $"{intact} replicas are running with these blocks, so the chain is not lost: start this replica with an empty data "
+                + "directory, or restore without --lost-chain. To undo commands, stop all replicas first"
         : null;
 
-    private static int CountIntact(Backup backup, ChainStatus status) => status.Replicas.Count(replica =>
-        replica is { Floor: null, IsRemembering: false } && replica.Epoch >= backup.Epochs.Latest.Epoch
-        && replica.Committed >= backup.Committed.Height);
+    /// <summary>Warns of each running observer that has a later certified block than a plan.</summary>
+    public static IEnumerable<string> NewerObservers(RestorePlan plan, ChainStatus status) => status.Observers
+        .Where(observer => observer.Status is { } report && (report.Epoch > plan.Epochs.Latest.Epoch
+            || (report.HighestCertified is { } highest && (highest.Statement.Epoch, highest.View).CompareTo(
+                (plan.Descent.Top.Epoch, plan.Descent.Top.Certificate.View)) > 0 && plan.Epochs.History.IsSigned(highest))))
+        .Select(observer => observer.Replica.Replica)
+        .Select(observer => $"warning: the observer {observer} is running, and reports later blocks: add --from {observer.Index}");
+
+    private static int CountIntact(ProvenHistory history, ChainStatus status) => status.Replicas.Count(replica =>
+        replica is { Floor: null, IsRemembering: false } && replica.Epoch >= history.Epochs.Latest.Epoch
+        && replica.Committed >= history.Committed.Height);
 }

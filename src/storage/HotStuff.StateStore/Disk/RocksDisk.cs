@@ -187,5 +187,6 @@ internal static class StateErrors
         cause!)
     {
         IsDamagedState = true,
+        Damage = $"the state is damaged ({how})",
     };
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
@@ -12,12 +11,7 @@ internal sealed class BackupCommand : FileCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The backup to write, which must not exist; - for a pipe" };
     private readonly CurrentReplicas _current = new();
-    private readonly Option<string?> _key = NewOption.OptionalText(
-        "--key", "A replica's key file, which proves the right to read everything; with --dir, one of that cluster's", "FILE");
-
-    private readonly Option<string?> _clientKey = NewOption.OptionalText(
-        "--client-key", "A client key that a replica lists in hotstuff.backup-keys, instead of --key", "FILE");
-
+    private readonly BackupKeyOptions _key = new();
     private readonly Option<int?> _from = NewOption.OptionalInteger("--from", "Reads only from this replica", 0, EpochRules.MaxReplica);
     private readonly Option<bool> _force = NewOption.Flag(
         "--force", "Continues if fewer than a quorum of replicas respond; the backup may then lack acknowledged commands");
@@ -29,7 +23,8 @@ internal sealed class BackupCommand : FileCommand
     {
         Add(_file);
         _current.AddTo(this);
-        Add(_key, _clientKey, _from, _force, _verify);
+        _key.AddTo(this);
+        Add(_from, _force, _verify);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -50,12 +45,9 @@ internal sealed class BackupCommand : FileCommand
             return ExitCode.Ok;
         }
 
-        if (arguments.GetValue(_key) is not null && arguments.GetValue(_clientKey) is not null)
-            throw ProblemException.Usage("--key cannot be combined with --client-key");
         path = await files.OutputAsync(path, isBinary: true);
-        using var client = arguments.GetValue(_clientKey) is { } clientFile ? ClientKey.Load(clientFile) : null;
-        using var replica = client is null ? await LoadReplicaKeyAsync(arguments, options, cancellationToken) : null;
-        var key = replica is not null ? BackupKey.Of(replica) : new BackupKey(client!.PublicKey, statement => client.Sign(statement));
+        var (key, secret) = await _key.LoadAsync(arguments, options, _current.LocalCluster(arguments), cancellationToken);
+        using var loaded = secret;
         using var file = new NewFile(path);
         var writer = new BackupWriter(options, key, file.Stream)
         {
@@ -78,21 +70,9 @@ internal sealed class BackupCommand : FileCommand
 
     private static string Verify(Stream stream, string path, Genesis genesis, WorkProgress progress)
     {
-        var backup = new Backup(stream, path, genesis);
+        var backup = new Backup(stream, path, genesis, progress);
         foreach (var record in backup.ReadState())
             progress.Bytes("verified", record.Next, backup.Length);
         return BackupText.Describe(backup);
-    }
-
-    private async Task<ReplicaSigner> LoadReplicaKeyAsync(ParseResult arguments, ClientOptions options, CancellationToken cancellation)
-    {
-        if (arguments.GetValue(_key) is null && _current.LocalCluster(arguments) is null)
-            throw ProblemException.Usage("--key or --client-key is missing; a backup needs the right to read everything");
-        // The signature scheme, which a key file depends on, may have changed since genesis.
-        var epoch = (await _current.AskAsync(arguments, cancellation)).Configuration;
-        var file = arguments.GetValue(_key)
-            ?? epoch.Committee.Members.Select(_current.LocalCluster(arguments)!.KeyFile).FirstOrDefault(File.Exists)
-            ?? throw ProblemException.Usage("--key or --client-key is missing, and --dir has no key file of a current replica");
-        return ReplicaKeyFile.LoadOfAnyEpoch(file, epoch);
     }
 }

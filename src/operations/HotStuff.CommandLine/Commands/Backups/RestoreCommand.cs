@@ -1,83 +1,115 @@
 using System.CommandLine;
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
+using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff restore</c>: fills a replica's empty data directory from a backup.</summary>
-internal sealed class RestoreCommand : HostCommand
+/// <summary><c>hotstuff restore</c>: fills a replica's empty data directory with the history that some copies prove.</summary>
+internal sealed class RestoreCommand : FileCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The backup" };
+    private readonly Argument<string[]> _sources = new("SOURCE")
+    {
+        Description = "Backups (- for a pipe), archives, and data directories of stopped nodes, in any order. They are not changed",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
     private readonly Option<string?> _data = NewOption.OptionalText("--data", "The replica's data directory, which must be empty", "DIR");
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs, if not kv");
+    private readonly Option<string?> _save = NewOption.FileOrPipe("--save", "Writes the result as one backup; - for a pipe");
+    private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Only reports what each copy proves, and what is kept and lost");
+    private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
-        "--lost-chain", "All replicas have lost their data: prepares to restart the chain from the backup, which the owners must approve");
+        "--lost-chain", "All replicas have lost their data: prepares to restart the chain from the copies, which the owners must approve");
 
     public RestoreCommand()
-        : base("restore", "Fills a replica's empty data directory from a backup, to join a running chain or to restart a lost one.")
+        : base("restore", "Fills a replica's empty data directory from surviving copies, to join a running chain or to restart a lost one.")
     {
-        Add(_file);
-        Add(_data, _machine, _lostChain);
+        Add(_sources);
+        Add(_data, _machine, _lostChain, _dryRun, _save);
+        _copies.AddTo(this);
         _current.AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff restore monday.backup --genesis genesis.json --data ./data",
-        "hotstuff restore monday.backup --genesis genesis.json --data ./data --lost-chain",
+        "hotstuff restore monday.backup ./archive ./old-data --genesis genesis.json --dry-run",
+        "hotstuff restore monday.backup ./archive --genesis genesis.json --data ./data --lost-chain",
     ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var (path, isLost) = (arguments.GetRequiredValue(_file), arguments.GetValue(_lostChain));
-        var data = arguments.GetValue(_data) ?? throw ProblemException.Usage("--data is missing; allowed: the replica's data directory");
+        var (data, isLost, isDry) = (arguments.GetValue(_data), arguments.GetValue(_lostChain), arguments.GetValue(_dryRun));
+        if (data is null && !isDry && !arguments.IsGiven(_save))
+            throw ProblemException.Usage("--data is missing; allowed: the replica's data directory, or else --dry-run or --save");
+        var isSeed = data is not null && !isLost;
+        if (isSeed && _copies.EndsEarlier(arguments))
+            throw ProblemException.Usage("--to-height and --to-time need --lost-chain, because a seeded replica fetches all later blocks");
         var options = _current.Read(arguments);
-        await using var stream = File.OpenRead(path);
-        var backup = new Backup(stream, path, options.Genesis);
-        var status = await CurrentReplicas.AskAsync(
-            options with { KnownEpoch = backup.Epochs.Latest }, includeEvidence: false, cancellationToken);
-        var whyNot = isLost
-            ? RestoreChecks.WhyNotLost(backup, status) ?? WhyLaterEpoch(arguments, options, backup)
-            : RestoreChecks.WhyNotRunning(backup, status);
-        if (whyNot is not null)
-            throw new ProblemException(whyNot);
-
-        var text = new BackupText("restored");
-        new Restoration(backup)
+        var save = isDry ? null : arguments.GetValue(_save);
+        using var saved = save is null ? null : new NewFile(save = await files.OutputAsync(save, isBinary: true));
+        using var target = data is null || isDry ? null : new NewDirectory(data);
+        using var copies = new OpenCopies(options, files, cancellationToken);
+        var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
+        var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
+            : await CheckLossAsync(arguments, options, plan, cancellationToken);
+        copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
+        if (saved is not null)
         {
-            ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null,
-            Progress = bytes =>
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                text.ShowProgress(bytes, backup.Length);
-            },
-        }.Into(data, options.Genesis);
-        BuiltInMachines.Remember(data, arguments.GetValue(_machine));
-        Console.Out.WriteLine($"{data}: {BackupText.Describe(backup)}");
-        Terminal.Lines(isLost ? Consequences(backup) : ["Start the replica. It fetches the later blocks from the others."]);
+            Backup.Write(plan.History, saved.Stream, files.Progress);
+            saved.Complete();
+            await files.DeliverAsync();
+            files.Report($"{save}: {BackupText.Describe(plan.History)}");
+        }
+
+        if (target is null)
+            return ExitCode.Ok;
+        BuiltInMachines.Remember(target.Path, arguments.GetValue(_machine));
+        new Restoration(plan.History) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
+            .Into(target, options.Genesis);
+        files.Report($"{data}: {BackupText.Describe(plan.History)}");
+        files.Report(isLost
+            ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run hotstuff epoch salvage."
+            : "Start the replica. It fetches the later blocks from the others.");
         return ExitCode.Ok;
     }
 
-    private static IEnumerable<string> Consequences(Backup backup) =>
-    [
-        $"The chain will continue from block {backup.Certificate.Block.Hash} of view {backup.Certificate.View.Number}.",
-        $"All commands up to {BackupText.LastBlockOf(backup)} are kept. Every later one is lost, even if it was acknowledged.",
-        "Idempotency keys and revocations of lost commands are forgotten, and timers that fired since then fire again.",
-        $"Continue only if epoch {backup.Epochs.Latest.Epoch.Number} is the last epoch that began.",
-        "The replica will not vote until the owners approve. Restore and start all replicas, and then draft the next epoch with:",
-        "  hotstuff epoch salvage --backup FILE",
-    ];
+    private static Task<ChainStatus> AskAsync(ClientOptions options, RestorePlan plan, CancellationToken cancellation) =>
+        CurrentReplicas.AskAsync(options with { KnownEpoch = plan.Epochs.Latest }, includeEvidence: false, cancellation);
+
+    private static async Task<List<string>> CheckSeedAsync(ClientOptions options, RestorePlan plan, CancellationToken cancellation) =>
+        RestoreChecks.WhyNotRunning(plan.History, await AskAsync(options, plan, cancellation)) is { } whyNot
+            ? throw new ProblemException(whyNot)
+            : [];
+
+    /// <summary>Returns what the owners must know. Without --lost-chain, no replica is asked, and an obstacle is only a warning.</summary>
+    private async Task<List<string>> CheckLossAsync(
+        ParseResult arguments, ClientOptions options, RestorePlan plan, CancellationToken cancellation)
+    {
+        var consequences = new RestoreReport(plan).Consequences();
+        var obstacle = plan.WhyNotLastEpoch ?? WhyLaterEpoch(arguments, options, plan.Epochs.Latest);
+        if (!arguments.GetValue(_lostChain))
+            return obstacle is null ? [.. consequences] : [$"warning: {obstacle}"];
+        if ((obstacle ?? RestoreChecks.WhyNotLost(plan.History, await AskAsync(options, plan, cancellation))) is { } whyNot)
+            throw new ProblemException(whyNot);
+        if (plan.Epochs.Latest.Observers.IsEmpty)
+            return [.. consequences];
+        // No validator is left to prove the epoch that lists the observers.
+        var informed = options with { Genesis = options.Genesis.Trusting(plan.Epochs.Since(Epoch.Genesis)), AsksObservers = true };
+        return [.. RestoreChecks.NewerObservers(plan, await AskAsync(informed, plan, cancellation)), .. consequences];
+    }
 
     /// <summary>Epoch files are the only trace of a later epoch that the loss of all data directories leaves.</summary>
-    private string? WhyLaterEpoch(ParseResult arguments, ClientOptions options, Backup backup)
+    private string? WhyLaterEpoch(ParseResult arguments, ClientOptions options, EpochConfiguration epoch)
     {
-        var epoch = backup.Epochs.Latest;
         var files = Directory.EnumerateFiles(Path.GetDirectoryName(_current.GenesisFile(arguments))!, "*.json");
         return files.Order(StringComparer.Ordinal).Prepend(options.EpochFile).OfType<string>().FirstOrDefault(IsLater) is { } later
-            ? $"the backup is of epoch {epoch.Epoch.Number}, but {later} describes a later epoch. If that epoch began, the replicas would "
-                + "contradict their signatures: use a newer backup. If it never began, remove the file"
+            ? $"the copies end in epoch {epoch.Epoch.Number}, but {later} describes a later epoch. If that epoch began, the replicas would "
+                + "contradict their signatures: add a newer copy. If it never began, move the file away"
             : null;
 
         bool IsLater(string file)

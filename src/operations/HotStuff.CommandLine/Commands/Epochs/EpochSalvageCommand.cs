@@ -9,13 +9,14 @@ namespace HotStuff.CommandLine;
 /// <summary>
 /// <c>hotstuff epoch salvage</c>: drafts an epoch from the highest surviving QC after more than f replicas lost safety records.
 /// </summary>
-internal sealed class EpochSalvageCommand : HostCommand
+internal sealed class EpochSalvageCommand : FileCommand
 {
     private readonly CurrentReplicas _current = new();
     private readonly MoveOption _moves = new();
     private readonly Option<string?> _out = DraftFile.Option();
-    private readonly Option<string?> _backup = NewOption.OptionalText(
-        "--backup", "After hotstuff restore --lost-chain: continues from this backup, whatever the replicas report", "FILE");
+    private readonly CopyOptions _copies = new();
+    private readonly Option<string[]> _backup = NewOption.RepeatableText(
+        "--backup", "Continues from a source of hotstuff restore --lost-chain, whatever the replicas report; can be repeated", "SOURCE");
 
     private readonly Option<int[]> _ignore = new("--ignore")
     {
@@ -30,13 +31,15 @@ internal sealed class EpochSalvageCommand : HostCommand
             + "when too many replicas have lost their last writes to recover on their own.")
     {
         _current.AddTo(this);
+        _copies.AddTo(this);
         Add(_out, _backup, _ignore, _moves.Option);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
+        var proven = await CertificateOfCopiesAsync(arguments, files, cancellationToken);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var current = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
@@ -61,20 +64,18 @@ internal sealed class EpochSalvageCommand : HostCommand
 
         var restored = SalvageChoice.Restored(replicas, current.Committee);
         // After a restore, a faulty replica could report a certificate whose blocks are lost.
-        var offered = arguments.GetValue(_backup) is { } backup
-            ? [CertificateIn(backup, _current.Read(arguments).Genesis, current.Epoch)]
-            : (restored ?? replicas).Select(replica => replica.HighestCertified);
+        var offered = proven is null ? (restored ?? replicas).Select(replica => replica.HighestCertified) : [In(current.Epoch, proven)];
         var from = SalvageChoice.Highest(status, offered) ?? throw new ProblemException("no replica has a certified block of this epoch");
-        var holders = arguments.IsGiven(_backup) ? null : SalvageChoice.OnlyHolders(restored ?? replicas, from.Block, current.Committee);
+        var holders = proven is not null ? null : SalvageChoice.OnlyHolders(restored ?? replicas, from.Block, current.Committee);
         if (restored is not null && holders is not null)
         {
             throw new ProblemException(
                 $"the restored replicas have different blocks, and only {string.Join(", ", holders)} can vouch for the highest: "
-                + "name the backup on which the owners agree with --backup");
+                + "name the copies on which the owners agree with --backup");
         }
 
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
-        var isExact = arguments.IsGiven(_backup) || restored is not null;
+        var isExact = proven is not null || restored is not null;
         var moves = status.Unlisted(_current.Read(arguments).Genesis.Moves).Then(_moves.Read(arguments));
         var next = moves.ListIn(NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact)), current);
         next.Save(file);
@@ -113,12 +114,21 @@ internal sealed class EpochSalvageCommand : HostCommand
         return $"{replica.Replica}: executed height {replica.Executed.Number}, {has}{forgot}";
     }
 
-    private static QuorumCertificate CertificateIn(string file, Genesis genesis, Epoch current)
+    private static QuorumCertificate In(Epoch current, QuorumCertificate proven) => proven.Statement.Epoch == current
+        ? proven
+        : throw new ProblemException($"the copies end in epoch {proven.Statement.Epoch.Number}, but the chain is in {current.Number}");
+
+    /// <summary>Null if no copy is named.</summary>
+    private async Task<QuorumCertificate?> CertificateOfCopiesAsync(ParseResult arguments, CommandFiles files, CancellationToken cancel)
     {
-        using var stream = File.OpenRead(file);
-        var backup = new Backup(stream, file, genesis);
-        return backup.Epochs.Latest.Epoch == current
-            ? backup.Certificate
-            : throw new ProblemException($"{file} is of epoch {backup.Epochs.Latest.Epoch.Number}, but the chain is in {current.Number}");
+        if (!arguments.IsGiven(_backup) && !_copies.IsGiven(arguments))
+            return null;
+        using var copies = new OpenCopies(_current.Read(arguments), files, cancel);
+        var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], copies, _current.LocalCluster(arguments));
+        if (plan.WhyNotLastEpoch is { } whyNot)
+            throw new ProblemException(whyNot);
+        var report = new RestoreReport(plan);
+        copies.Report(report.Findings().Concat(report.Consequences()));
+        return plan.History.Certificate;
     }
 }

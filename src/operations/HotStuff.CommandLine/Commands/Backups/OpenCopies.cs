@@ -1,0 +1,57 @@
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Offline;
+using HotStuff.Storage;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The copies that one command has opened or downloaded.</summary>
+internal sealed class OpenCopies(ClientOptions options, CommandFiles files, CancellationToken cancellation) : IDisposable
+{
+    private readonly List<ChainCopy> _copies = [];
+    private ScratchDirectory? _downloads;
+
+    public async Task<ChainCopy> AddAsync(string source)
+    {
+        var path = Directory.Exists(source) ? source : await files.BackupAsync(source);
+        _copies.Add(ChainCopy.Open(path, options.Genesis, files.Progress, files.Named(path)));
+        return _copies[^1];
+    }
+
+    /// <summary>Takes a backup from each of these nodes. The epochs of the copies so far say where they are.</summary>
+    public async Task DownloadAsync(
+        IEnumerable<ReplicaId> nodes, Func<ClientOptions, CancellationToken, Task<(BackupKey, IDisposable)>> loadKey)
+    {
+        var guided = options with { KnownEpoch = CombinedEpochs.Of(options.Genesis, _copies).Latest };
+        var (key, secret) = await loadKey(guided, cancellation);
+        using var loaded = secret;
+        foreach (var node in nodes)
+        {
+            var path = (_downloads ??= ScratchDirectory.Create()).PathOf($"{node}.backup");
+            using var file = new NewFile(path);
+            await new BackupWriter(guided, key, file.Stream)
+            {
+                From = node,
+                AcceptsStale = true,
+                Progress = (bytes, total) => files.Progress.Bytes($"received from {node}", bytes, total),
+            }.WriteAsync(cancellation);
+            file.Complete();
+            _copies.Add(ChainCopy.Open(path, options.Genesis, files.Progress, $"{node}"));
+        }
+    }
+
+    public RestorePlan Plan(RestoreOptions choices) => new(options.Genesis, _copies, choices, files.Progress);
+
+    /// <summary>Prints lines that may quote names which another member chose.</summary>
+    public void Report(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            files.Report(Printable.Of(line));
+    }
+
+    public void Dispose()
+    {
+        _copies.ForEach(copy => copy.Dispose());
+        _downloads?.Dispose();
+    }
+}

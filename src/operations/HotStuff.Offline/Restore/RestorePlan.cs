@@ -1,0 +1,98 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Storage;
+
+namespace HotStuff.Offline;
+
+/// <summary>
+/// Finds the newest history that untrusted copies prove together (docs/internals/recovery-and-epochs.md, "Combining copies"). It writes
+/// nothing, and the copies must stay open while its history is read.
+/// </summary>
+internal sealed class RestorePlan
+{
+    private readonly Dictionary<ChainCopy, List<CertifiedBlock>> _heads;
+    private readonly List<(Descent Descent, string Why)> _failed = [];
+
+    /// <exception cref="StoreException">The copies prove nothing that can be restored with these options.</exception>
+    public RestorePlan(Genesis genesis, IReadOnlyList<ChainCopy> copies, RestoreOptions options, WorkProgress progress)
+    {
+        if (options.ToTime is not null && !genesis.Limits.TimedBlocks)
+            throw new StoreException("the blocks of this chain have no time: use --to-height");
+        (Copies, Epochs) = (copies, CombinedEpochs.Of(genesis, copies));
+        var blocks = new CombinedBlocks(copies, Epochs, progress);
+        _heads = copies.ToDictionary(copy => copy, blocks.HeadsOf);
+        (Descent, Start) = Choose(blocks, options, progress);
+        if (options.ToHeight > Descent.Top.Height)
+            throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
+        History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs);
+    }
+
+    public IReadOnlyList<ChainCopy> Copies { get; }
+
+    /// <summary>All epochs that are known to have begun. <see cref="History"/> may end in an earlier one.</summary>
+    public EpochChain Epochs { get; }
+
+    public ProvenHistory History { get; }
+
+    public Descent Descent { get; }
+
+    public StartingState Start { get; }
+
+    /// <summary>The last block of this history that an archive has; null if none does.</summary>
+    public Height? Archived => ArchivedOn(Descent);
+
+    /// <summary>Why the newest certified block cannot be restored; null if it can.</summary>
+    public string? WhyNotNewest => _failed is [var (newest, why), ..]
+        ? $"{HolderOf(newest.Top)} reaches height {newest.Top.Height.Number}, but {why}"
+        : null;
+
+    /// <summary>Why a lost chain must not continue from this history; null if it may.</summary>
+    public string? WhyNotLastEpoch => History.Last.Epoch < Epochs.Latest.Epoch && Epochs.End!.Statement.Height.Next is var start
+        ? $"the history ends at height {History.Last.Height.Number} in epoch {History.Last.Epoch.Number}, but epoch "
+            + $"{Epochs.Latest.Epoch.Number} began at height {start.Number}. A lost chain cannot continue below that height, because its "
+            + "replicas would sign a second end of an epoch: "
+            + (Descent.Top.Height >= start ? "choose a later height or time" : WhyNotNewest ?? "add a copy that has the later blocks")
+        : null;
+
+    /// <summary>The newest block that a copy has a valid certificate of; null if there is none.</summary>
+    public CertifiedBlock? HeadOf(ChainCopy copy) => _heads[copy].FirstOrDefault();
+
+    public string? WhyNotHead(CertifiedBlock head) => Epochs.History.WhyNotHead(head.Epoch, head.Height, head.Id);
+
+    private (Descent, StartingState) Choose(CombinedBlocks blocks, RestoreOptions options, WorkProgress progress)
+    {
+        var states = new StateChoice(Copies, Epochs.History, options.Trusted, progress);
+        var heads = Copies.SelectMany(copy => _heads[copy]).OrderByDescending(head => head.Rank).ToList();
+        var watched = heads.Select(head => head.Id).Concat(states.Roots).ToHashSet();
+        // A member may hand in the newest blocks but withhold earlier ones, so a gap must not end the search.
+        foreach (var head in heads.Where(head => WhyNotHead(head) is null && !_failed.Exists(tried => tried.Descent.Passes(head.Id))))
+        {
+            var descent = new Descent(head, Epochs, options);
+            descent.Run(blocks, watched, progress);
+            if (descent.Closing is { } closing && options.Keeps(closing))
+            {
+                throw Failure(
+                    $"block {closing.Height.Number} in {HolderOf(head)} ends epoch {closing.Epoch.Number}, so the next epoch may have "
+                    + "begun: add a copy or a genesis file that has it. Only if all owners know that it never began, "
+                    + $"use --to-height {closing.Height.Number - 1}");
+            }
+
+            if (states.For(descent, ArchivedOn(descent)) is { } start)
+                return (descent, start);
+            _failed.Add((descent, states.WhyNone(descent)));
+        }
+
+        throw Failure(heads is [var newest, ..] && _failed.Count == 0
+            ? $"{HolderOf(newest)} is not known to be of this chain's history: {WhyNotHead(newest)}"
+            : "nothing can be restored");
+    }
+
+    private Height? ArchivedOn(Descent descent) =>
+        Copies.Where(copy => HeadOf(copy) is { } head && (descent.Passes(head.Id) || head.Height < descent.Bottom))
+            .Max(copy => copy.Archived);
+
+    private string HolderOf(CertifiedBlock head) => Copies.First(copy => _heads[copy].Contains(head)).Name;
+
+    private StoreException Failure(string why) =>
+        new(string.Join("; ", Copies.Select(copy => copy.Problem).Prepend(WhyNotNewest).Prepend(why).OfType<string>()));
+}

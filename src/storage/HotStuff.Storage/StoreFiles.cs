@@ -1,0 +1,58 @@
+namespace HotStuff.Storage;
+
+/// <summary>The files of a closed <see cref="RocksDbStore"/>.</summary>
+internal static class StoreFiles
+{
+    private const string LockFile = "LOCK";
+
+    /// <summary>Copies an untrusted store, for a reader that signs nothing and so need not detect lost safety records.</summary>
+    /// <exception cref="StoreException">A node is using the store.</exception>
+    public static void Duplicate(string directory, string destination, Action<long> copied)
+    {
+        RequireStopped(directory);
+        var bytes = 0L;
+        foreach (var folder in new[] { "", "blocks", "snapshots" }.Where(folder => Directory.Exists(Path.Combine(directory, folder))))
+        {
+            var target = Directory.CreateDirectory(Path.Combine(destination, folder)).FullName;
+            // Links, pipes and devices may never end.
+            foreach (var file in new DirectoryInfo(Path.Combine(directory, folder)).GetFiles()
+                .Where(file => file is { LinkTarget: null, Length: > 0, Name: not StoredRecord.FileName }))
+            {
+                file.CopyTo(Path.Combine(target, file.Name)).IsReadOnly = false;
+                copied(bytes += file.Length);
+            }
+        }
+    }
+
+    private static void RequireStopped(string directory)
+    {
+        // .NET cannot test the lock on macOS. The duplicate of a running store is merely incomplete.
+        if (OperatingSystem.IsMacOS())
+            return;
+        try
+        {
+            // Unlike a reader, a reader that may also write does not wait if the file is a pipe.
+            using var file = new FileStream(Path.Combine(directory, LockFile), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+            if (file.CanSeek && !TryLock(file))
+                throw new StoreException($"{directory} is in use: stop its node first");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A copy may be read-only, or lack the file.
+        }
+    }
+
+    [System.Runtime.Versioning.UnsupportedOSPlatform("macos")]
+    private static bool TryLock(FileStream file)
+    {
+        try
+        {
+            file.Lock(0, 1);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+}

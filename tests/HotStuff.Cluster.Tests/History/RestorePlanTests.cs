@@ -1,0 +1,234 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Crypto.Tests;
+using HotStuff.Offline;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>Combines copies of hand-made histories. An archive here has no commit proof, so its last block is not certified.</summary>
+public sealed class RestorePlanTests : IDisposable
+{
+    private static readonly ForkedChain Chain = new();
+
+    private readonly TemporaryDirectory _files = new();
+    private readonly List<ChainCopy> _copies = [];
+
+    private static List<Block> Blocks => Chain.Lost;
+
+    [Fact]
+    public void An_archive_continues_an_older_backup_and_the_report_names_the_newest_copy()
+    {
+        var plan = Plan(Archive("archive", Blocks[3..]), BackupOf("backup", Blocks[..5]));
+
+        AssertHas(Blocks[2..11], plan);
+        AssertReports("archive: epoch 0, view 11, height 11 (1970-01-12 00:00:00 UTC): the newest", plan);
+        AssertReports("backup: epoch 0, view 5, height 5 (1970-01-06 00:00:00 UTC): older by 6 blocks", plan);
+        AssertReports($"from block {Blocks[10].Id.Hash} of view 11", plan);
+    }
+
+    [Fact]
+    public void An_archive_from_block_1_is_enough_however_many_runs_it_has()
+    {
+        using var client = ClientSigner.Create(Chain.Genesis.ChainId, Height.Genesis);
+        var batch = CommandSegment.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [new byte[60_000]]);
+        List<Block> blocks = [Blocks[0]];
+        while (blocks.Count < 150)
+            blocks.Add(Chain.Child(blocks[^1], batch));
+
+        var plan = Plan(Archive("archive", blocks));
+
+        AssertHas(blocks[..^1], plan);
+        Assert.Equal(3, plan.History.Runs.Count());
+    }
+
+    [Fact]
+    public void A_forged_block_is_replaced_from_another_copy_and_a_forged_end_is_ignored()
+    {
+        List<Block> forged = [.. Blocks[..6], Forge(Blocks[5]), .. Blocks[7..], Forge(Blocks[^1])];
+
+        var plan = Plan(Archive("forged", [.. forged, Forge(forged[^1])]), Archive("honest", Blocks[..8]));
+
+        AssertHas(Blocks[..11], plan);
+        AssertReports("warning: forged: ", plan);
+    }
+
+    [Fact]
+    public void A_copy_that_withholds_earlier_blocks_is_named_and_does_not_block_the_others()
+    {
+        var plan = Plan(Archive("late", Blocks[8..]), BackupOf("backup", Blocks[..5]));
+
+        AssertHas(Blocks[2..5], plan);
+        AssertReports("warning: late reaches height 11, but block 8 is missing", plan);
+    }
+
+    [Fact]
+    public void A_longer_fork_that_was_only_certified_loses_against_a_commit()
+    {
+        List<Block> fork = [.. Blocks[..3]];
+        foreach (var view in new[] { 5, 7, 9, 11 })
+            fork.Add(InView(view, fork[^1], Chain.Certify(fork[^1])));
+        var committed = InView(20, Blocks[2], Chain.Certify(Blocks[2]));
+        List<Block> blocks = [.. Blocks[..3], committed, Chain.Child(committed)];
+
+        var plan = Plan(BackupOf("fork", fork), BackupOf("commit", blocks));
+
+        AssertHas(blocks[2..], plan);
+        AssertReports("ends in a fork that was not committed", plan);
+    }
+
+    [Fact]
+    public void A_longer_history_that_a_restore_abandoned_loses()
+    {
+        var plan = Plan(BackupOf("lost", Blocks), Archive("kept", Chain.Kept, Chain.Restored));
+
+        AssertHas(Chain.Kept[2..], plan);
+        AssertReports("not used, because height 12 of epoch 0 is not in this chain's history", plan);
+        AssertFails("lost is not known to be", () => Plan(new(), Chain.Restored, _copies[0]));
+    }
+
+    [Fact]
+    public void Only_the_genesis_file_decides_between_two_ends_of_an_epoch()
+    {
+        var (blocks, epochs) = Chain.End(Blocks, Chain.First.Renewing(4));
+        ChainCopy[] copies = [Archive("false", blocks, epochs), Archive("true", Chain.Kept, Chain.Restored)];
+
+        AssertFails("false and true contradict each other", () => Plan(copies));
+        var plan = Plan(new(), Chain.Restored, copies);
+        AssertHas(Chain.Kept, plan);
+        AssertReports("warning: false: it contradicts the genesis file", plan);
+    }
+
+    [Fact]
+    public void A_state_that_only_retired_keys_certify_is_the_last_resort_and_needs_trust()
+    {
+        var (blocks, epochs) = Chain.End(Blocks, Chain.First.Renewing(4));
+        var (backup, late) = (BackupOf("old", Blocks[..5]), Archive("late", blocks[4..], epochs));
+        var trusting = new RestoreOptions { Trusted = backup };
+
+        AssertHas(blocks, Plan(trusting, Chain.First, backup, Archive("whole", blocks, epochs)));
+        AssertFails("only retired keys certify the state in old", () => Plan(backup, late));
+        var plan = Plan(trusting, Chain.First, backup, late);
+        AssertHas(blocks[2..], plan);
+        AssertReports("warning: only retired keys", plan);
+    }
+
+    [Fact]
+    public void A_damaged_backup_is_named_and_never_restores_an_empty_chain()
+    {
+        var bytes = Chain.BackupOf(Blocks, Chain.First).ToArray();
+        bytes[^20] ^= 1;
+        var damaged = ChainCopy.Read("bad", copy => copy.AddBackup(new MemoryStream(bytes), Chain.Genesis, WorkProgress.None));
+
+        AssertFails("bad is damaged or altered", () => Plan(damaged));
+        AssertReports("warning: bad is damaged or altered", Plan(damaged, BackupOf("good", Blocks[..5])));
+    }
+
+    [Fact]
+    public void The_owners_can_choose_an_earlier_height_or_time()
+    {
+        using var client = ClientSigner.Create(Chain.Genesis.ChainId, Height.Genesis);
+        var accident = CommandSegment.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [KeyValueCommand.Increment("n"u8, 1)]);
+        ChainCopy[] copies = [BackupOf("backup", [.. Blocks, Chain.Child(Blocks[^1], accident)]), Archive("archive", Blocks)];
+
+        var plan = Plan(new() { ToTime = Blocks[6].Time!.Value.AddHours(1) }, Chain.First, copies);
+
+        AssertHas(Blocks[2..7], plan);
+        AssertReports("gives up 1 commands that the copies have, up to height 13", plan);
+        AssertHas([], Plan(new() { ToHeight = new(2) }, Chain.First, copies));
+        AssertHas(Blocks[..1], Plan(new() { ToHeight = new(1) }, Chain.First, copies));
+        AssertFails("block 1 is missing", () => Plan(new() { ToHeight = new(1) }, Chain.First, copies[0]));
+        AssertFails("prove only height 13", () => Plan(new() { ToHeight = new(14) }, Chain.First, copies));
+    }
+
+    [Fact]
+    public void A_lost_chain_cannot_continue_below_the_start_of_its_last_epoch()
+    {
+        var archive = Archive("archive", Chain.Kept, Chain.Restored);
+
+        Assert.Null(Plan(new() { ToHeight = new(6) }, Chain.First, archive).WhyNotLastEpoch);
+        Assert.Contains("a second end", Plan(new() { ToHeight = new(5) }, Chain.First, archive).WhyNotLastEpoch, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Copies_that_end_with_a_closing_block_need_the_next_epoch_or_an_explicit_height()
+    {
+        var (blocks, epochs) = Chain.End(Blocks, NextEpoch.Draft(Chain.First.Latest));
+        var archive = Archive("archive", [.. blocks[..^1], Chain.Child(blocks[^2])]);
+
+        AssertFails("block 13 in archive ends epoch 0", () => Plan(archive));
+        AssertHas(blocks, Plan(new(), epochs, archive));
+        AssertReports("warning: block 13 was to end the epoch", Plan(new() { ToHeight = new(12) }, Chain.First, archive));
+    }
+
+    [Fact]
+    public void The_restored_store_keeps_the_blocks_that_the_archive_lacks()
+    {
+        var newer = BackupOf("newer", Blocks, checkpoint: 9);
+        var (older, archive) = (BackupOf("older", Blocks[..9]), Archive("archive", Blocks[..4]));
+
+        AssertHas(Blocks[9..], Plan(newer, older));
+        AssertHas(Blocks[2..], Plan(newer, older, archive));
+        AssertReports("lack the blocks 5 to 8, which an audit needs", Plan(newer, archive));
+    }
+
+    public void Dispose()
+    {
+        _copies.ForEach(copy => copy.Dispose());
+        _files.Dispose();
+    }
+
+    private static RestorePlan Plan(params ChainCopy[] copies) => Plan(new(), Chain.First, copies);
+
+    private static RestorePlan Plan(RestoreOptions options, EpochChain trusted, params ChainCopy[] copies) =>
+        new(Chain.Trusting(trusted), copies, options, WorkProgress.None);
+
+    /// <summary>Checks the blocks after the checkpoint, in the plan and in a backup of it.</summary>
+    private static void AssertHas(List<Block> expected, RestorePlan plan)
+    {
+        using var file = new MemoryStream();
+        Backup.Write(plan.History, file, WorkProgress.None);
+        var saved = new Backup(file, "saved", Chain.Genesis);
+        Assert.Equal(plan.History.ReadState().Count(), saved.ReadState().Count());
+        foreach (var history in new[] { plan.History, saved })
+            Assert.Equal(expected.Select(block => block.Id), history.ReadBlocks().Select(block => block.Id));
+    }
+
+    private static void AssertReports(string text, RestorePlan plan)
+    {
+        var report = new RestoreReport(plan);
+        Assert.Contains(text, string.Join('\n', report.Findings().Concat(report.Consequences())), StringComparison.Ordinal);
+    }
+
+    private static void AssertFails(string text, Func<RestorePlan> plan) =>
+        Assert.Contains(text, Assert.Throws<StoreException>(plan).Message, StringComparison.Ordinal);
+
+    private static Block Forge(Block parent) =>
+        InView(parent.View.Next.Number, parent, new QuorumCertificate(Chain.Certify(parent).Statement, parent.Justify.Signature));
+
+    private static Block InView(long view, Block parent, QuorumCertificate justify) =>
+        Block.Create(Chain.Genesis.ChainId, parent.Epoch, new View(view), parent.Height.Next, parent.Time, default, justify, [], [], true);
+
+    private ChainCopy BackupOf(string name, List<Block> blocks, int checkpoint = 2)
+    {
+        File.WriteAllBytes(Path.Combine(_files.Path, name), Chain.BackupOf(blocks, Chain.First, checkpoint).ToArray());
+        return Open(name);
+    }
+
+    private ChainCopy Archive(string name, List<Block> blocks, EpochChain? epochs = null)
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(_files.Path, name)).FullName;
+        var records = (epochs ?? Chain.First).Since(Epoch.Genesis).Select(end => new FileRecord(RecordKind.Handover, HandoverCodec.Encode(end), 0, 0))
+            .Concat(blocks.Select(block => new FileRecord(RecordKind.Block, block.Encoded, 0, 0)));
+        using (var file = File.Create(ArchiveFile.New(directory, blocks[0].Height).Path))
+            Forgery.Write(file, ArchiveFile.FileType, Chain.Genesis.ChainId, records);
+        return Open(name);
+    }
+
+    private ChainCopy Open(string name)
+    {
+        _copies.Add(ChainCopy.Open(Path.Combine(_files.Path, name), Chain.Genesis, WorkProgress.None, name));
+        return _copies[^1];
+    }
+}
