@@ -30,6 +30,8 @@ internal static class KnownBounds
             (settings.Consensus.MailboxPeerMessages, ["Backlog._entries"]),
             (settings.Consensus.MailboxClientMessages, ["Queue._clients"]),
             (settings.Sync.MaxBlocks, ["Descent._newestFirst"]),
+            // For each of its last proposals, a leader notes which batches it has sent to which peer.
+            (epochs.Max(epoch => (long)epoch.Committee.Size * epoch.Limits.MaxBlockCommands), ["ProposalCompactor._proposed"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
