@@ -11,6 +11,9 @@ internal enum RequestOutcome
     TooLate,
     RequestReused,
     NoRoom,
+
+    /// <summary>A retry got the stored response.</summary>
+    Repeated,
 }
 
 /// <summary>Labels a state machine's requests for metrics and traces. The names are fixed, so a client cannot create one.</summary>

@@ -69,6 +69,9 @@ public abstract partial class TypedStateMachine
 
     internal bool IsFormat2 => _clock.IsFormat2;
 
+    /// <summary>What the last request or timer did, which its response does not show. Not replicated.</summary>
+    internal (bool WasRepeated, long? Change) LastRun { get; private set; }
+
     /// <summary>Called with the name and the exception of each request that fails.</summary>
     internal Action<string, Exception>? Failed { get; set; }
 

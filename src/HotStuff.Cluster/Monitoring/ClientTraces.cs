@@ -69,7 +69,9 @@ internal sealed class ClientTraces
         using var execute = Start(name is null ? "execute" : $"execute {name}", ActivityKind.Server, parent, start, context, sequence);
         execute?.SetTag("name", name)
             .SetTag("outcome", JsonNamingPolicy.CamelCase.ConvertName(outcome.ToString()))
-            .SetStatus(outcome is RequestOutcome.Ok or RequestOutcome.Refused ? ActivityStatusCode.Unset : ActivityStatusCode.Error)
+            .SetStatus(outcome is RequestOutcome.Ok or RequestOutcome.Refused or RequestOutcome.Repeated
+                ? ActivityStatusCode.Unset
+                : ActivityStatusCode.Error)
             .SetEndTime(end.UtcDateTime);
     }
 

@@ -3,7 +3,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>Reports each executed command to the counters and the traces, on the executor's thread.</summary>
-internal sealed class ExecutionObserver(RequestCounters? counters, ClientTraces? traces, TimeProvider time) : IExecutionObserver
+internal sealed class ExecutionObserver(MachineViews machine, RequestCounters? counters, ClientTraces? traces, TimeProvider time)
+    : IExecutionObserver
 {
     private long _sequence;
     private long _began;
@@ -13,7 +14,7 @@ internal sealed class ExecutionObserver(RequestCounters? counters, ClientTraces?
     {
         var (counters, traces) = (setup.Counters.Requests, setup.Traces?.OfClients);
         if (counters is not null || traces is not null)
-            setup.State.Observer = new ExecutionObserver(counters, traces, setup.Time);
+            setup.State.Observer = new ExecutionObserver(setup.State.Inspector.Machine, counters, traces, setup.Time);
         // A timer runs at the start of another request, whose time includes it.
         counters?.Labels.TimerRan = (name, outcome) => counters.Add(name, outcome, TimeSpan.Zero);
     }
@@ -22,7 +23,7 @@ internal sealed class ExecutionObserver(RequestCounters? counters, ClientTraces?
         (_sequence, _began) = (sequence, time.GetTimestamp());
 
     public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
-        End(context, command, counters?.Labels.OutcomeOf(result) ?? RequestOutcome.Ok);
+        End(context, command, machine.WasRepeated ? RequestOutcome.Repeated : counters?.Labels.OutcomeOf(result) ?? RequestOutcome.Ok);
 
     public void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason) =>
         End(context, command, RequestOutcome.Denied);

@@ -9,7 +9,9 @@ internal sealed class ActorSnapshots(Space space, string id)
     public EventStatus Save(long sequence, long ticks, Blob blob, long height)
     {
         var old = Find(sequence);
-        if (old is not null && (old.Upload == blob.Upload || old.Ticks > ticks))
+        if (old?.Upload == blob.Upload)
+            return space.Repeat();
+        if (old?.Ticks > ticks)
             return EventStatus.Ok;
         if (!_uploads.IsReady(blob))
             return EventStatus.Missing;

@@ -18,7 +18,7 @@ internal sealed class EventLog(Space space)
             return EventStatus.Malformed;
         var (head, uploads) = (HeadOf(id), new Uploads(space));
         if (head.Digest.Span.SequenceEqual(digest.Span))
-            return EventStatus.Ok;
+            return space.Repeat();
         if (blob.Uploaded > 0 && !uploads.IsReady(blob))
             return EventStatus.Missing;
 

@@ -9,6 +9,9 @@ namespace HotStuff.StateMachine;
 /// </summary>
 public sealed class EventStore : StoredStateMachine
 {
+    /// <inheritdoc cref="MachineViews.WasRepeated"/>
+    internal bool WasRepeated { get; private set; }
+
     /// <summary>
     /// Reads need the read right, and writes the write right. A scope limits a grant to the space of that name. A space whose name begins
     /// with an authority's key and a slash accepts writes only from that authority's clients.
@@ -47,6 +50,7 @@ public sealed class EventStore : StoredStateMachine
         var status = block is { } context && operation >= EventOperation.Page
             ? Write(operation, space, name, request, response, context)
             : Read(operation, space, name, request, response);
+        WasRepeated = space.WasRepeated;
         result.Write([(byte)status]);
         if (status == EventStatus.Ok)
             result.Write(response.Span);

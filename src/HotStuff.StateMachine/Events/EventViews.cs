@@ -5,6 +5,10 @@ namespace HotStuff.StateMachine.Events;
 /// <summary>Names the commands and failures of the event store for operators.</summary>
 internal sealed class EventViews(EventStore store) : EntryViews(store, ((IStoredMachine)store).Store)
 {
+    private readonly EventStore _events = store;
+
+    public override bool WasRepeated => _events.WasRepeated;
+
     public override (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command)
     {
         var request = new WireReader(command.ToArray());

@@ -23,6 +23,16 @@ internal sealed class Space(CommandStore state, string space)
 {
     public string Name => space;
 
+    /// <summary>Whether the request has turned out to be a retry of a write that is stored already.</summary>
+    public bool WasRepeated { get; private set; }
+
+    /// <summary>The response to such a retry, which is that of the first attempt.</summary>
+    public EventStatus Repeat()
+    {
+        WasRepeated = true;
+        return EventStatus.Ok;
+    }
+
     /// <summary>All fields of an absent entry read as zero or empty.</summary>
     public WireReader Read(EntryKind kind, string name = "", long number = 0) => new(state.Find(Key(kind, name, number)));
 

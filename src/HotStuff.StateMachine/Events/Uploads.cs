@@ -23,7 +23,7 @@ internal sealed class Uploads(Space space)
         if (space.Scan(EntryKind.Pending, "").FirstOrDefault().Value is { } oldest && height - oldest.Number() > AbandonedAfterBlocks)
             Remove(oldest.Text());
         if (space.Has(EntryKind.Part, name, position))
-            return EventStatus.Ok;
+            return space.Repeat();
         var (pending, bytes, parts) = Find(name);
         if ((pending == 0 && parts > 0) || parts == MaxParts || part.IsEmpty || bytes + part.Length > EventLimits.SnapshotBytes)
             return EventStatus.Malformed;

@@ -319,6 +319,10 @@ public sealed class ClientTable
 
         Inspector?.NoteResult(context, command, _results.Open);
         Observer?.Executed(context, command, _results.Open);
+        if (Inspector is { Machine.WasRepeated: true })
+            Counters.DuplicatesSuppressed++;
+        else
+            Counters.CommandsExecuted++;
         _results.CloseResult();
     }
 
@@ -335,6 +339,7 @@ public sealed class ClientTable
             return;
         }
 
+        Counters.CommandsExecuted++;
         var caller = context with { Grant = session.Grant };
         if (denial is not null)
             Inspector?.NoteDenial(caller, command, denial);
@@ -351,7 +356,6 @@ public sealed class ClientTable
         if (run.Count == 0)
             return;
         _runs.Add(run with { End = _results.Length });
-        Counters.CommandsExecuted += run.Count;
         run = default;
     }
 

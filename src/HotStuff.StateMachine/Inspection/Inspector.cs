@@ -16,7 +16,7 @@ internal sealed class Inspector
     {
         _hasAuthorities = hasAuthorities;
         Machine = MachineViews.Of(machine);
-        Machine.TimerRan = NoteTimer;
+        Machine.RanOwnCommand = NoteOwn;
     }
 
     public MachineViews Machine { get; }
@@ -93,10 +93,11 @@ internal sealed class Inspector
         _ => ("rights-command", Shown.Text(content)),
     };
 
-    private void NoteTimer(CommandContext context, byte[] command, byte[] result)
+    private void NoteOwn(OwnCommand own)
     {
+        var (kind, context, command, result) = own;
         if (Machine.RefusalIn(result) is { } reason)
-            _refusals.Add(new RefusedRequest("timer", context.Height, context.Time, Excerpt.Of(command, Excerpt.StartBytes), reason));
+            _refusals.Add(new RefusedRequest(kind, context.Height, context.Time, Excerpt.Of(command, Excerpt.StartBytes), reason));
     }
 
     private void Note(string kind, in CommandContext context, ReadOnlySpan<byte> command, RefusalReason reason) =>

@@ -17,8 +17,14 @@ internal interface IInspectedMachine
 /// </remarks>
 internal class MachineViews(IStateMachine machine)
 {
-    /// <summary>Called with the context, command and result of each command that the state machine runs by itself.</summary>
-    public Action<CommandContext, byte[], byte[]>? TimerRan { get; set; }
+    /// <summary>Called for each command that the state machine runs by itself, before the client's command that triggers it.</summary>
+    public Action<OwnCommand>? RanOwnCommand { get; set; }
+
+    /// <summary>Whether the last command was a retry that got the response of an earlier execution. The result does not show it.</summary>
+    public virtual bool WasRepeated => false;
+
+    /// <summary>The number in the change feed of the change that the last command made, if any.</summary>
+    public virtual long? ChangeMade => null;
 
     public static MachineViews Of(IStateMachine machine) => machine switch
     {
@@ -40,6 +46,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The name and arguments of an untrusted command or query, which may be truncated.</summary>
     public virtual (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => (null, Shown.Text(command));
 
+    /// <summary>The identifier that all retries of a command share, if it has one.</summary>
+    public virtual string? RequestIdOf(ReadOnlySpan<byte> command) => null;
+
     /// <summary>The refusal that a result reports, or null. It is called for every result, so it must be quick.</summary>
     public virtual RefusalReason? RefusalIn(ReadOnlySpan<byte> result) => null;
 
@@ -49,6 +58,9 @@ internal class MachineViews(IStateMachine machine)
     private InspectionException Lacks(string view, string kinds) =>
         new($"{machine.GetType().Name} has no {view} that can be inspected: that needs {kinds}");
 }
+
+/// <summary>A command that no client has sent. Its kind is <c>timer</c>, or <c>version</c> for the start of a version.</summary>
+internal readonly record struct OwnCommand(string Kind, CommandContext Context, byte[] Command, byte[] Result);
 
 /// <summary>A table and its size.</summary>
 /// <param name="Name">The table's name.</param>

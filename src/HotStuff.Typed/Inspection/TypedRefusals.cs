@@ -1,12 +1,10 @@
 namespace HotStuff.Typed;
 
 /// <summary>Explains to an operator why a typed request did not succeed.</summary>
-internal sealed class TypedRefusals(IExplainedMachine machine)
+internal static class TypedRefusals
 {
-    private Exception? _explained;
-
-    /// <summary>Null unless the response is a refusal. Call it right after each request.</summary>
-    public RefusalReason? In(ReadOnlySpan<byte> response)
+    /// <summary>Null unless the response is a refusal. A stored response has no <paramref name="failure"/>.</summary>
+    public static RefusalReason? In(ReadOnlySpan<byte> response, Exception? failure)
     {
         if (response is [(byte)AnswerKind.NotStored, .. var notStored])
             response = notStored;
@@ -19,7 +17,7 @@ internal sealed class TypedRefusals(IExplainedMachine machine)
             AnswerKind.NotUnderstood => new("notUnderstood", Code: null, text.IsEmpty
                 ? "the active rules lack its type, a member or an enum value, or a value is null or invalid"
                 : RefusalReason.Bounded(text)),
-            AnswerKind.Failed => new("failed", Code: null, text.IsEmpty ? TakeFailure() : RefusalReason.Bounded(text)),
+            AnswerKind.Failed => new("failed", Code: null, text.IsEmpty ? Describe(failure) : RefusalReason.Bounded(text)),
             AnswerKind.TooLate => new("tooLate", Code: null, "it was ordered after its deadline"),
             AnswerKind.OutOfTime => new("outOfTime", Code: null, "its deadline is far from the chain's time: check the client's clock"),
             AnswerKind.RequestReused => new("requestReused", Code: null, "an earlier, different command has its request id"),
@@ -33,12 +31,6 @@ internal sealed class TypedRefusals(IExplainedMachine machine)
         ? new("refused", RefusalReason.Bounded(text[..end]), RefusalReason.Bounded(text[(end + 1)..]))
         : new("refused", RefusalReason.Bounded(text), Detail: null);
 
-    /// <summary>The response does not contain the exception. A retry gets the stored response, and has no exception of its own.</summary>
-    private string TakeFailure()
-    {
-        if (machine.LastFailure is not { } failure || failure == _explained)
-            return "a retry of a command that has failed";
-        _explained = failure;
-        return RefusalReason.Bounded($"{failure.GetType().Name}: {failure.Message}");
-    }
+    private static string Describe(Exception? failure) =>
+        failure is null ? "a retry of a command that has failed" : RefusalReason.Bounded($"{failure.GetType().Name}: {failure.Message}");
 }

@@ -11,7 +11,9 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 {
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    private readonly TypedRefusals _refusals = new(machine);
+    public override bool WasRepeated => machine.LastRun.WasRepeated;
+
+    public override long? ChangeMade => machine.LastRun.Change;
 
     private IEnumerable<ITable> AllTables => machine.Declarations.Tables.Select(declared => declared.Table);
 
@@ -58,14 +60,22 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         var request => (Shown.Text(Envelope.NameOf(request.Body)), Shown.Json(Envelope.JsonOf(request.Body))),
     };
 
-    public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) => _refusals.In(result);
+    public override string? RequestIdOf(ReadOnlySpan<byte> command) =>
+        Envelope.Read(command) is { IsCommand: true } request ? Convert.ToHexStringLower(request.Id) : null;
 
-    /// <summary>Reports a timer that did not succeed. No client receives its response.</summary>
-    public void OnTimer(in CommandContext context, byte[] call, byte[] answer)
+    public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) =>
+        TypedRefusals.In(result, WasRepeated ? null : ((IExplainedMachine)machine).LastFailure);
+
+    /// <summary>Reports a timer or the start of a version. No client receives its response.</summary>
+    public void ReportOwn(ChangeCause cause, in CommandContext context, byte[] call, byte[] answer) => RanOwnCommand?.Invoke(new OwnCommand(
+        KindOf(cause), context, Envelope.Command(RequestKind.Command, new byte[Envelope.IdBytes], deadline: 0, call), answer));
+
+    private static string KindOf(ChangeCause cause) => cause switch
     {
-        if (answer[0] != (byte)AnswerKind.Answer)
-            TimerRan?.Invoke(context, Envelope.Command(RequestKind.Command, new byte[Envelope.IdBytes], deadline: 0, call), answer);
-    }
+        ChangeCause.VersionStart => "version",
+        ChangeCause.Timer => "timer",
+        _ => "command",
+    };
 
     private static byte[] ParseKey(ITable table, string text)
     {
@@ -111,7 +121,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
             ["number"] = number,
             ["height"] = change.Height.Number,
             ["time"] = Shown.Time(change.Time),
-            ["kind"] = change.StartsVersion ? "version" : change.IsFromTimer ? "timer" : "command",
+            ["kind"] = KindOf(change.Cause),
             ["caller"] = change.Caller?.Name,
             ["authority"] = change.Caller?.Authority,
             ["name"] = change.Name,

@@ -31,6 +31,7 @@ public abstract partial class TypedStateMachine
         _responses.ForgetOld(ref _clock);
 
         Caller = context.Grant;
+        LastRun = default;
         var request = Envelope.Read(command);
         result.Write(request.Kind switch
         {
@@ -165,7 +166,9 @@ public abstract partial class TypedStateMachine
                 if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
                 {
                     var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
-                    CommitChange(ChangeCause.VersionStart, Envelope.Call(Change.VersionStart, json), "null"u8);
+                    var call = Envelope.Call(Change.VersionStart, json);
+                    CommitChange(ChangeCause.VersionStart, call, "null"u8);
+                    _views.ReportOwn(ChangeCause.VersionStart, _context, call, Envelope.Answer(AnswerKind.Answer, "null"));
                 }
                 else
                 {
@@ -190,7 +193,7 @@ public abstract partial class TypedStateMachine
             var call = stored.ToArray();
             _store.Delete(key);
             var result = Run(call, TryRead(call, isQuery: false), ChangeCause.Timer);
-            _views.OnTimer(_context, call, result);
+            _views.ReportOwn(ChangeCause.Timer, _context, call, result);
             _labels.ReportTimer(call, result);
         }
 
@@ -201,8 +204,10 @@ public abstract partial class TypedStateMachine
     {
         var key = StoredResponses.Format1KeyOf(command, Caller);
         var fingerprint = Fingerprint.InFormat1(command.Body);
-        if ((_responses.Find(key, fingerprint) ?? StoredResponses.CheckDeadline(command, _clock)) is { } known)
-            return known;
+        if (_responses.Find(key, fingerprint) is { } known)
+            return Repeat(known);
+        if (StoredResponses.CheckDeadline(command, _clock) is { } untimely)
+            return untimely;
         var answer = Run(command.Body, TryRead(command.Body, isQuery: false), ChangeCause.Client);
         _responses.AddFormat1(command, key, fingerprint, answer, ref _clock);
         return answer;
@@ -215,11 +220,10 @@ public abstract partial class TypedStateMachine
         // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
         var fingerprint = command.Kind == RequestKind.NamedCommand ? MeaningOf(command.Body.ToArray(), read?.Handler) : [];
         var key = StoredResponses.KeyOf(command, requester);
-        if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request) ?? StoredResponses.CheckDeadline(command, _clock))
-            is { } known)
-        {
-            return known;
-        }
+        if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request)) is { } known)
+            return Repeat(known);
+        if (StoredResponses.CheckDeadline(command, _clock) is { } untimely)
+            return untimely;
 
         var maxBytes = MaxStoredResponseBytesIn(RulesVersion);
         if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, maxBytes, _clock))
@@ -236,6 +240,12 @@ public abstract partial class TypedStateMachine
 
         _responses.Add(command, key, fingerprint, answer, pool, requester, ref _clock);
         return answer;
+    }
+
+    private byte[] Repeat(byte[] stored)
+    {
+        LastRun = (WasRepeated: stored is not [(byte)AnswerKind.RequestReused], Change: null);
+        return stored;
     }
 
     private byte[] MeaningOf(byte[] call, Handler? handler) =>
@@ -271,6 +281,7 @@ public abstract partial class TypedStateMachine
 
     private byte[] Run(ReadOnlySpan<byte> call, (Handler Handler, object Request)? read, ChangeCause cause)
     {
+        LastRun = default;
         if (read is not var (handler, request))
             return [(byte)AnswerKind.NotUnderstood];
         if (cause != ChangeCause.Timer && RulesVersion >= handler.TimerOnlySince)
@@ -299,6 +310,7 @@ public abstract partial class TypedStateMachine
             : ChangeEncoding.InFormat1(_context.Height, _clock.Time, call, answer);
         Commit();
         Journal.Add(_store, ref _clock, change, cause);
+        LastRun = (WasRepeated: false, _clock.LastChange);
     }
 
     private void Commit()

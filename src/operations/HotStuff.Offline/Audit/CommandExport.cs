@@ -5,49 +5,86 @@ using HotStuff.StateMachine;
 namespace HotStuff.Offline;
 
 /// <summary>Writes the executed and denied commands of an audit as JSON Lines (docs/operate/backup.md, "Export the commands").</summary>
-internal sealed class CommandExport(Stream destination, ReplicatedState state, IStateMachine machine) : IExecutionObserver, IDisposable
+internal sealed class CommandExport : IExecutionObserver, IDisposable
 {
+    private const string OfClient = "command";
+
+    private static readonly RefusalReason Repeated = new("repeated", Code: null, Detail: null);
+
     private readonly ArrayBufferWriter<byte> _line = new();
     private readonly Utf8JsonWriter _json = new(Stream.Null, new() { Encoder = Shown.Compact.Encoder, MaxDepth = Shown.MaxDepth });
+    private readonly Stream _destination;
+    private readonly ReplicatedState _state;
+    private readonly IStateMachine _machine;
 
-    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
+    public CommandExport(Stream destination, ReplicatedState state, IStateMachine machine)
     {
-        BeginLine(context, command, state.Inspector.Machine.RefusalIn(result));
-        _json.WriteString("result", Explanations.OfResult(machine, command, result));
-        _json.WriteBase64String("resultBytes", result);
-        EndLine();
+        (_destination, _state, _machine) = (destination, state, machine);
+        Views.RanOwnCommand += WriteOwn;
     }
+
+    private MachineViews Views => _state.Inspector.Machine;
+
+    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
+        WriteRun(OfClient, context, command, result);
 
     public void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason) => ChangedRights(context, command, reason);
 
     public void ChangedRights(in CommandContext context, ReadOnlySpan<byte> command, string? denial)
     {
-        BeginLine(context, command, denial is null ? null : RefusalReason.Denied(denial));
+        BeginLine(OfClient, context, command);
+        WriteOutcome(denial is null ? null : RefusalReason.Denied(denial), change: null);
         EndLine();
     }
 
-    public void Dispose() => _json.Dispose();
-
-    private void BeginLine(in CommandContext context, ReadOnlySpan<byte> command, RefusalReason? refusal)
+    public void Dispose()
     {
-        var (name, arguments) = state.Inspector.Decode(command);
+        Views.RanOwnCommand -= WriteOwn;
+        _json.Dispose();
+    }
+
+    // The context is that of the client whose command came next.
+    private void WriteOwn(OwnCommand own) => WriteRun(own.Kind, own.Context with { Grant = null }, own.Command, own.Result);
+
+    private void WriteRun(string kind, in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
+    {
+        BeginLine(kind, context, command);
+        WriteOutcome(Views.WasRepeated ? Repeated : Views.RefusalIn(result), Views.ChangeMade);
+        _json.WriteString("result", Explanations.OfResult(_machine, command, result));
+        _json.WriteBase64String("resultBytes", result);
+        EndLine();
+    }
+
+    private void BeginLine(string kind, in CommandContext context, ReadOnlySpan<byte> command)
+    {
+        var (name, arguments) = _state.Inspector.Decode(command);
         _line.ResetWrittenCount();
         _json.Reset(_line);
         _json.WriteStartObject();
-        _json.WriteNumber("epoch", state.Last!.Epoch.Number);
+        _json.WriteNumber("epoch", _state.Last!.Epoch.Number);
         _json.WriteNumber("height", context.Height.Number);
         _json.WriteNumber("position", context.Position);
         _json.WriteString("time", Shown.Time(context.Time));
-        _json.WriteString("session", $"{context.Client.Value:x32}");
+        _json.WriteString("kind", kind);
+        _json.WriteString("session", kind is OfClient ? $"{context.Client.Value:x32}" : null);
         _json.WriteString("caller", context.Grant?.Name);
         _json.WriteString("authority", context.Grant?.Owner);
+        _json.WriteString("requestId", kind is OfClient ? Views.RequestIdOf(command) : null);
         _json.WriteString("name", name);
         _json.WritePropertyName("command");
         JsonSerializer.Serialize(_json, arguments, Shown.Compact);
         _json.WriteBase64String("commandBytes", command);
+    }
+
+    private void WriteOutcome(RefusalReason? refusal, long? change)
+    {
         _json.WriteString("outcome", refusal?.Outcome ?? "ok");
         _json.WriteString("code", refusal?.Code);
         _json.WriteString("detail", refusal?.Detail);
+        if (change is { } number)
+            _json.WriteNumber("change", number);
+        else
+            _json.WriteNull("change");
     }
 
     private void EndLine()
@@ -55,6 +92,6 @@ internal sealed class CommandExport(Stream destination, ReplicatedState state, I
         _json.WriteEndObject();
         _json.Flush();
         _line.Write("\n"u8);
-        destination.Write(_line.WrittenSpan);
+        _destination.Write(_line.WrittenSpan);
     }
 }
