@@ -8,7 +8,7 @@ public sealed record ProtocolLimits
     private const int WidestClientWindow = 1_000_000;
 
     /// <summary>The highest <see cref="TypedFormat"/> that this build supports. The command line creates chains with it.</summary>
-    public static int LatestTypedFormat => 2;
+    public static int LatestTypedFormat => 3;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
@@ -61,7 +61,7 @@ public sealed record ProtocolLimits
     public bool BatchDigests { get; init; }
 
     /// <summary>
-    /// The format in which a typed state machine stores responses and changes, 1 or 2 (<c>typedFormat</c> in the genesis file). An epoch
+    /// The format in which a typed state machine stores responses and changes, 1 to 3 (<c>typedFormat</c> in the genesis file). An epoch
     /// may raise it. With any state machine, format 2 also keeps a leader from backdating commands.
     /// </summary>
     public int TypedFormat { get; init; } = 1;
@@ -82,6 +82,12 @@ public sealed record ProtocolLimits
     internal long KeptResultBytes => MaxResultBytes ?? (64L * MaxBlockBytes);
 
     internal ChainFormat Format => new(SignedCommands, BatchDigests, TypedFormat);
+
+    /// <summary>
+    /// The format that a new version of the rules brings by default, so that it begins in steps. Leaving format 1 changes the rights of
+    /// clients, so the owners must ask for that.
+    /// </summary>
+    internal int TypedFormatOfNextVersion => TypedFormat == 2 ? 3 : TypedFormat;
 
     /// <summary>
     /// Whether voters enforce <see cref="ReplicaOptions.MaxBlockAge"/>. The bound needs all honest replicas, and no binary without the rule

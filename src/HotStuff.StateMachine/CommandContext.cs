@@ -45,6 +45,9 @@ public readonly record struct CommandContext
     /// <summary>The epoch's <see cref="ProtocolLimits.TypedFormat"/>.</summary>
     internal int TypedFormat { get; init; }
 
+    /// <summary>See <see cref="ChainFormat.BeginsVersionsInSteps"/>. False for a chain in memory, where no host adds the blocks.</summary>
+    internal bool BeginsVersionsInSteps { get; init; }
+
     /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
     /// <remarks>The bytes derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)

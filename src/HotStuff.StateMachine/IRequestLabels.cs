@@ -11,6 +11,7 @@ internal enum RequestOutcome
     TooLate,
     RequestReused,
     NoRoom,
+    Migrating,
 
     /// <summary>A retry got the stored response.</summary>
     Repeated,

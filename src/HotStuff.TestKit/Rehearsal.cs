@@ -8,8 +8,8 @@ public static class Rehearsal
     /// <summary>
     /// Replays the stored blocks on two new state machines. Use a copy of a data directory, or the data directory of a stopped replica.
     /// </summary>
-    /// <returns>One line with the number of commands.</returns>
-    /// <exception cref="TestKitException">The state machines diverge; the message names the first command on which they do.</exception>
+    /// <returns>A line with the number of commands, and one with the cost of each new version of a typed state machine.</returns>
+    /// <exception cref="TestKitException">The state machines diverge, or a new version fails to begin; the message says where.</exception>
     public static string Check(IStateMachine old, IStateMachine next, string genesisFile, string dataDirectory)
     {
         var folder = Directory.CreateTempSubdirectory("hotstuff-rehearsal-");
@@ -17,7 +17,7 @@ public static class Rehearsal
         {
             var (first, second) = (Path.Combine(folder.FullName, "old"), Path.Combine(folder.FullName, "new"));
             new RehearsalPlan(genesisFile, dataDirectory, first).Run(old);
-            new RehearsalPlan(genesisFile, dataDirectory, second).Run(next);
+            new RehearsalPlan(genesisFile, dataDirectory, second) { BeginsVersions = true }.Run(next);
             var (isSame, verdict) = Transcript.Compare(File.ReadLines(first), File.ReadLines(second));
             return isSame ? verdict : throw new TestKitException(verdict);
         }

@@ -196,8 +196,15 @@ public sealed class TestCluster : IAsyncDisposable
             await Task.Delay(5 * Pause);
             return $"version {version} has not begun: {outcome.Reason ?? "it was submitted"}";
         });
-        if (_machines.All(machine => machine.IsAssignableTo(typeof(TypedStateMachine))))
+        if (!_machines.All(machine => machine.IsAssignableTo(typeof(TypedStateMachine))))
+            return;
+        await WaitAsync(async () =>
+        {
+            // The tick comes second, so that f+1 replicas have executed the block in which the version began.
+            var hasBegun = Running.Any(one => one.Service.Typed?.HasBegun(version) == true);
             await new TypedClient(_ticker).TickAsync();
+            return hasBegun ? null : $"version {version} is still building its indexes or migrating rows";
+        });
     }
 
     /// <summary>Waits until all replicas that were not killed have the same state. Stop submitting commands first.</summary>

@@ -123,7 +123,10 @@ public sealed class TypedClient
         try
         {
             var answer = await _client.QueryAsync(BytesOf(query), cancellationToken);
-            return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
+            // An ordered query is retried, and its blocks advance the migration.
+            return answer.Result.Span is [(byte)AnswerKind.Migrating]
+                ? (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer
+                : TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
         }
         catch (Exception exception) when (span.Fail(exception))
         {

@@ -16,7 +16,7 @@ namespace HotStuff.Typed;
 /// </remarks>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
 public abstract partial class TypedStateMachine
-    : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine, ITimedMachine, IChangeFeed
+    : IStateMachine, IStoredMachine, IExplainedMachine, IInspectedMachine, ITimedMachine, IVersionedMachine, IChangeFeed
 {
     internal const long DefaultMaxStoredResponseBytes = 1024 * 1024 * 1024;
 
@@ -33,6 +33,7 @@ public abstract partial class TypedStateMachine
     private CommandContext _context;
     private int _ids;
     private bool _hasReadNow;
+    private bool _isOrdered;
     private uint _writesChecksum;
 
     // Read by the host's thread. Version 0 means unknown.
@@ -69,6 +70,11 @@ public abstract partial class TypedStateMachine
 
     internal bool IsFormat2 => _clock.IsFormat2;
 
+    internal JsonRules JsonRules => new(RulesVersion, FillsLists: _clock.IsFormat3);
+
+    /// <summary>Simulations lower it, so that their small tables take several blocks.</summary>
+    internal virtual int StepBytes => RowWalk.StepBytes;
+
     /// <summary>What the last request or timer did, which its response does not show. Not replicated.</summary>
     internal (bool WasRepeated, long? Change) LastRun { get; private set; }
 
@@ -80,6 +86,8 @@ public abstract partial class TypedStateMachine
     IRequestLabels IExplainedMachine.Labels => _labels;
 
     private Exception? LastFailure { get; set; }
+
+    private bool IsMigrating => _clock.Phase == VersionPhase.Migrating;
 
     /// <summary>The time of the command's block, with millisecond precision. In a query it is the time of the last command.</summary>
     /// <remarks>A <c>ReadAsync</c> whose query uses it is ordered like a command, which is slower, and gets its own block's time.</remarks>
@@ -207,10 +215,21 @@ public abstract partial class TypedStateMachine
     /// Runs once before the first command of each version, starting with version 1. It may fill tables. In typed format 2 it is a change
     /// (<see cref="Change.StartsVersion"/>), unless it is version 1 and writes nothing.
     /// </summary>
-    /// <remarks>An exception stops the replicas, because they cannot continue with only some of the new rows.</remarks>
+    /// <remarks>
+    /// An exception stops the replicas, because they cannot continue with only some of the new rows. All writes are held in memory until
+    /// the method returns, so rewrite a table with <see cref="MigrationsTo"/> instead.
+    /// </remarks>
     protected virtual void Begin(int version)
     {
     }
+
+    /// <summary>
+    /// The migrations that run, one after the other, before <see cref="Begin"/>; by default none. In typed format 3, each block visits a
+    /// limited number of rows, and requests and timers wait for the last one.
+    /// </summary>
+    /// <remarks>It is called in each of these blocks, so the list must depend only on the version. Exceptions stop the replicas.</remarks>
+    /// <param name="version">The version that begins.</param>
+    protected virtual IReadOnlyList<TableMigration> MigrationsTo(int version) => [];
 
     /// <summary>
     /// On chains with authorities, returns a reason to deny a request that the grant's rights would allow; by default null.

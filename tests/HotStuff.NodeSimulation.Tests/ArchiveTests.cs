@@ -23,6 +23,15 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void The_export_equals_the_change_feed_with_retries_timers_and_an_upgrade_from_typed_format_2() =>
+        (Scenario.Of(NodeFaults.LifeCycle) with { Replicas = 1 }).With(plan => plan with
+        {
+            Limits = plan.Limits with { TypedFormat = 2 },
+            Events = [LifeEvent.Upgrade],
+            Think = TimeSpan.FromMilliseconds(50),
+        }).HoldsWith("exported as repeated", "exported as timer", "exported as migrating");
+
+    [Fact]
     public void Nothing_is_appended_to_a_record_whose_write_has_failed()
     {
         const int recordHeaderBytes = 5;

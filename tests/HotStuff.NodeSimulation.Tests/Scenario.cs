@@ -25,7 +25,7 @@ internal static class Scenario
                 SignedCommands = true,
                 BatchDigests = true,
                 PagedCheckpoints = true,
-                TypedFormat = 2,
+                TypedFormat = 3,
                 SnapshotBlocks = NodePlan.MinSnapshotBlocks,
             },
             IsTyped = true,

@@ -51,6 +51,12 @@ public sealed class ProblemDetailsTests
         Assert.Equal(expected, problem);
     }
 
+    [Theory]
+    [InlineData(ClientFailure.AnswerTooLarge)]
+    [InlineData(ClientFailure.QueryFailed)]
+    public async Task A_query_that_would_fail_again_does_not_invite_a_retry(ClientFailure reason) =>
+        Assert.StartsWith($"500 {reason}", await ProblemOfAsync(() => throw new HotStuffClientException(reason, "")), StringComparison.Ordinal);
+
     private static async Task<string> ProblemOfAsync(Func<Task> route)
     {
         await using var services = new ServiceCollection().AddLogging().BuildServiceProvider();

@@ -70,6 +70,7 @@ public sealed class TelemetryTests
         var reader = new TypedClient(cluster.As("bank", rights: ClientRights.Read));
 
         await till.SendAsync(new Ring(1), "first");
+        await till.SendAsync(new Ring(1), "first");
         await till.SendAsync(new Ring(2), "first").RefusalAsync();
         await till.SendAsync(new Ring(-1)).RefusalAsync();
         await till.SendAsync(new Ring(13)).RefusalAsync();
@@ -83,11 +84,11 @@ public sealed class TelemetryTests
         await Eventually.Holds(() => Counts().GetValueOrDefault("Ring refused") == 2, "the timer");
         Assert.Equal(
             [
-                "(unknown) notUnderstood 2", "Ring denied 1", "Ring failed 1", "Ring ok 1", "Ring refused 2", "Ring requestReused 1",
-                "RingLater ok 1", "Takings ok 2",
+                "(unknown) notUnderstood 2", "Ring denied 1", "Ring failed 1", "Ring ok 1", "Ring refused 2", "Ring repeated 1",
+                "Ring requestReused 1", "RingLater ok 1", "Takings ok 2",
             ],
             Counts().Where(count => count.Value > 0 && count.Key != "(tick) ok").Select(count => $"{count.Key} {count.Value}"));
-        Assert.Equal(6 * 8, Counts().Count);
+        Assert.Equal(6 * 10, Counts().Count);
     }
 
     /// <summary>The series of the replica that runs <see cref="CountedTill"/>. Other tests' replicas publish the same instrument.</summary>

@@ -115,7 +115,7 @@ public sealed class VersionTests
 
         Assert.Equal(old.Digest(), next.Digest());
         Assert.Equal(
-            Enum.GetValues<AnswerKind>().Except([AnswerKind.Denied, AnswerKind.Gone, AnswerKind.NoSuchChange, AnswerKind.OtherHistory, AnswerKind.NoRoom]),
+            Enum.GetValues<AnswerKind>().Except([AnswerKind.Denied, AnswerKind.Gone, AnswerKind.NoSuchChange, AnswerKind.OtherHistory, AnswerKind.NoRoom, AnswerKind.Migrating]),
             kinds.Order());
 
         T Pick<T>(params T[] values) => values[random.Next(values.Length)];

@@ -70,7 +70,7 @@ public sealed partial class MetricsTests
 
         var lines = (await server.Client.GetStringAsync("/metrics")).Split('\n');
 
-        Assert.Equal(20 * 8, lines.Count(line => line.StartsWith("hotstuff_requests_total{name=", StringComparison.Ordinal)));
+        Assert.Equal(20 * 10, lines.Count(line => line.StartsWith("hotstuff_requests_total{name=", StringComparison.Ordinal)));
         Assert.Contains("hotstuff_requests_total{name=\"Pay19\",outcome=\"noRoom\",replica=\"r1\"} 1", lines);
         Assert.Contains("hotstuff_request_time_seconds_total{name=\"Pay19\",replica=\"r1\"} 0.25", lines);
     }

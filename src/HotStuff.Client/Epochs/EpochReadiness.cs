@@ -71,7 +71,10 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             return "incremental snapshots";
         if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
             return "maxResultBytes (--wide)";
-        if (next.Limits.History > Current.Limits.History && report?.Version is ['0', '.', '1' or '2' or '3', '.', ..])
+        var isBeforeFormat5 = report?.Version is ['0', '.', '1' or '2' or '3', '.', ..];
+        if (isBeforeFormat5 && next.Limits.TypedFormat >= 3 && Current.Limits.TypedFormat < 3)
+            return "typed format 3";
+        if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
             return "salvages that end the clients' sessions";
         // The same builds that report the version of their rules support observers.
         return report is { RulesVersion: null } && !next.Observers.IsEmpty && Current.Observers.IsEmpty ? "observers" : null;

@@ -41,6 +41,7 @@ internal static class Problems
                     ClientFailure.CommandTooLarge => 413,
                     ClientFailure.Denied => 403,
                     ClientFailure.NoProof => 501,
+                    ClientFailure.AnswerTooLarge or ClientFailure.QueryFailed => 500,
                     _ => 503,
                 },
                 failure),

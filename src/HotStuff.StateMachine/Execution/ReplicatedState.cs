@@ -145,6 +145,7 @@ public sealed partial class ReplicatedState
             Time = block.Time,
             Version = VersionIn(block.Epoch),
             TypedFormat = Limits.TypedFormat,
+            BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps,
         };
         for (var i = 0; i < results.Length; i++)
         {

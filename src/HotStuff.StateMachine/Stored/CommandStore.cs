@@ -29,6 +29,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
 
     public bool HasChanges => _changes is not null;
 
+    /// <summary>The memory that the changes take. It may differ between binaries.</summary>
+    public long ChangedBytes => _changes?.Bytes ?? 0;
+
     private IEntries Entries => _use != Use.None
         ? store.Entries
         : throw new InvalidOperationException("The state can be used only during a command or a query.");

@@ -43,7 +43,7 @@ public sealed class Change
     /// <summary>The version of the rules that made the change; null in typed format 1.</summary>
     public int? Version { get; internal set; }
 
-    /// <summary>Whether the change is the start of <see cref="Version"/>. Its rows are those that <c>Begin</c> wrote.</summary>
+    /// <summary>Whether the change is the start of <see cref="Version"/>. It has the rows of migrations and <c>Begin</c>.</summary>
     public bool StartsVersion => Cause == ChangeCause.VersionStart;
 
     /// <summary>
@@ -60,7 +60,7 @@ public sealed class Change
 
     /// <summary>
     /// The rows that the change wrote or removed, ordered by table and key, without those that a <see cref="ChangeFilter"/> hides. Null if
-    /// they exceed 1 MiB, and in typed format 1.
+    /// they exceed 1 MiB, after a migration that took several blocks, and in typed format 1.
     /// </summary>
     public IReadOnlyList<RowChange>? Rows { get; internal set; }
 

@@ -116,7 +116,8 @@ internal sealed class ChangeEncoding(Declarations declarations)
         byte[] caller = cause == ChangeCause.Client && context.Grant is { } grant
             ? [.. grant.Authority.Span, .. Encoding.UTF8.GetBytes(grant.Name)]
             : [];
-        var hasRows = TryEncodeRows(state);
+        // Earlier blocks have committed the other rows of a long migration.
+        var hasRows = clock.Phase != VersionPhase.Migrating && TryEncodeRows(state);
         var rows = hasRows ? _rows.WrittenSpan : [];
         Span<byte> block = stackalloc byte[Digest.Size];
         context.Block.Hash.CopyTo(block);

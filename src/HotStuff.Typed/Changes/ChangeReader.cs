@@ -5,6 +5,8 @@ namespace HotStuff.Typed;
 /// <summary>Reads the change feed page by page. Every query checks that the chain still has the reader's last change.</summary>
 internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
 {
+    private static readonly TimeSpan MigrationPause = TimeSpan.FromMilliseconds(250);
+
     private readonly ChainPoller _poller = new(client) { Topic = PageRequest.Topic };
     private PageRequest _next = next;
 
@@ -61,6 +63,13 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
                 continue;
             }
 
+            if (answer.Span is [(byte)AnswerKind.Migrating])
+            {
+                HasMore = true;
+                await Task.Delay(MigrationPause, IHostedClient.RuntimeOf(client).Time, cancellation);
+                continue;
+            }
+
             (var changes, HasMore) = PageOf(answer, _next);
             // A reader can start ahead of the replicas' height. Then it has the changes that they push, or some of them.
             if (_poller.IsPushed && !_next.StartsWith(changes[0]))
@@ -81,6 +90,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             throw ChangesGoneException.Dropped(request.After < 0 ? $"of height {request.From}" : $"after {request.After}"),
         [(byte)AnswerKind.NoSuchChange] => throw ChangesGoneException.OtherHistory($"the chain has no change {request.After}"),
         [(byte)AnswerKind.OtherHistory] => throw ChangesGoneException.OtherHistory($"the chain has a different change {request.After}"),
+        [(byte)AnswerKind.Migrating] => throw Responses.Migrating(),
         [(byte)AnswerKind.Answer, .. var page] when Journal.TryReadPage(page) is { } read => read,
         _ => throw Responses.NotTyped(),
     };

@@ -48,6 +48,9 @@ internal enum AnswerKind : byte
 
     /// <summary>The command did not run, because its response could not be stored.</summary>
     NoRoom = 12,
+
+    /// <summary>The request did not run, because a new version is migrating rows. Not stored, so the client retries.</summary>
+    Migrating = 13,
 }
 
 /// <summary>

@@ -6,6 +6,11 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
+/// <summary>What decides how a record is read.</summary>
+/// <param name="Version">The version of the rules.</param>
+/// <param name="FillsLists">Whether an absent list is empty. Before typed format 3 it is uninitialized, which rules can observe.</param>
+internal readonly record struct JsonRules(int Version, bool FillsLists);
+
 /// <summary>
 /// The JSON format of records in each version of the rules. Members of later versions are treated as unknown, just as an older binary
 /// treats them. These options determine the bytes of every user's state (docs/internals/typed-encoding.md).
@@ -15,11 +20,13 @@ internal static class TypedJson
     /// <summary>The version that clients serialize with. They omit members of later versions that have their default value.</summary>
     public const int Latest = int.MaxValue;
 
-    private static readonly ConcurrentDictionary<int, JsonSerializerOptions> ByVersion = new();
+    private static readonly ConcurrentDictionary<JsonRules, JsonSerializerOptions> ByRules = new();
 
     private static readonly JsonSerializerOptions Lenient = new(In(Latest)) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
-    public static JsonSerializerOptions In(int version) => ByVersion.GetOrAdd(version, Create);
+    public static JsonSerializerOptions In(int version) => In(new JsonRules(version, FillsLists: true));
+
+    public static JsonSerializerOptions In(JsonRules rules) => ByRules.GetOrAdd(rules, Create);
 
     /// <summary>Format 1 escapes text beyond ASCII, and the special characters of HTML. Format 2 writes them as UTF-8.</summary>
     public static byte[] Write(object? value, JsonTypeInfo type, bool isFormat2)
@@ -46,6 +53,8 @@ internal static class TypedJson
         {
             foreach (var member in type.Properties.Where(MayBeAbsent))
                 member.IsRequired = false;
+            AbsentLists.ReadAsEmpty(type, staysAbsent: true);
+            AbsentLists.WriteAsEmpty(type);
         });
     }
 
@@ -72,21 +81,22 @@ internal static class TypedJson
 
     public static object? ZeroOf(Type type) => type.IsValueType ? Activator.CreateInstance(type) : null;
 
-    private static JsonSerializerOptions Create(int version)
+    private static JsonSerializerOptions Create(JsonRules rules)
     {
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Strict)
         {
             IncludeFields = true,
             PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(type => Adjust(type, version)),
-            Converters = { new ValueConverters(version), new OffsetConverter() },
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(type => Adjust(type, rules)),
+            Converters = { new ValueConverters(rules.Version), new OffsetConverter() },
         };
         options.MakeReadOnly();
         return options;
     }
 
-    private static void Adjust(JsonTypeInfo type, int version)
+    private static void Adjust(JsonTypeInfo type, JsonRules rules)
     {
+        var version = rules.Version;
         foreach (var later in type.PolymorphismOptions?.DerivedTypes.Where(one => SinceOf(one.DerivedType) > version).ToList() ?? [])
             type.PolymorphismOptions!.DerivedTypes.Remove(later);
         if (type.PolymorphismOptions is { DerivedTypes.Count: 0 })
@@ -103,8 +113,11 @@ internal static class TypedJson
             else if (SinceOf(member) > version)
                 Hide(member);
             else
-                LeaveOutDefault(member);
+                LeaveOutDefault(member, version);
         }
+
+        if (rules.FillsLists)
+            AbsentLists.ReadAsEmpty(type, staysAbsent: version == Latest);
     }
 
     private static void RequireExact(object value, Type declared)
@@ -123,13 +136,15 @@ internal static class TypedJson
     /// <summary>
     /// Omits nulls, and the default values of members of later versions, so that the old rules accept a new client's commands.
     /// </summary>
-    private static void LeaveOutDefault(JsonPropertyInfo member)
+    private static void LeaveOutDefault(JsonPropertyInfo member, int version)
     {
         if (!MayBeAbsent(member))
             return;
         var absent = DefaultOf(member.AssociatedParameter!);
         member.IsRequired = false;
-        member.ShouldSerialize = (_, value) => !Equals(value, absent);
+        member.ShouldSerialize = version == Latest && AbsentLists.MarkerOf(member) is { } marker
+            ? (_, value) => !Equals(value, absent) && !Equals(value, marker)
+            : (_, value) => !Equals(value, absent);
     }
 
     private static bool MayBeAbsent(JsonPropertyInfo member) => member.AssociatedParameter is { IsMemberInitializer: false } parameter

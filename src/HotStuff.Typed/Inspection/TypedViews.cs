@@ -24,7 +24,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
             store.Entries.TryGet(table.CountKey, out var count) ? BinaryPrimitives.ReadInt64BigEndian(count) : 0,
             table.KeyFormat.Name,
             RecordTypes.NameOf(table.GetType().GenericTypeArguments[1]),
-            [.. table.Indexes.Select(index => index.Declaration.Name)])),
+            [.. table.Indexes.Select(index => NameOf(index.Declaration, Clock.Read(store)))])),
     ];
 
     public override Listing Rows(RowSelection rows, Paging paging)
@@ -35,7 +35,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         return rows.Within(ListedRange.StartingWith(table.Prefix), text => ParseKey(table, text), key => KeyValueCommand.EndOf(key)).List(
             store.Entries,
             paging,
-            (key, row) => Shown.Marked(new JsonObject { ["key"] = KeyOf(table, key), ["row"] = Shown.Json(row.Bytes) }, row));
+            (key, row) => Shown.Marked(new JsonObject { ["key"] = KeyOf(table, key), ["row"] = RowOf(table, row.Bytes) }, row));
     }
 
     public override Listing Timers(Paging paging)
@@ -70,6 +70,9 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
     public void ReportOwn(ChangeCause cause, in CommandContext context, byte[] call, byte[] answer) => RanOwnCommand?.Invoke(new OwnCommand(
         KindOf(cause), context, Envelope.Command(RequestKind.Command, new byte[Envelope.IdBytes], deadline: 0, call), answer));
 
+    private static string NameOf(IndexDeclaration index, in Clock clock) =>
+        clock.Phase == VersionPhase.Indexing && index.Since == clock.Version + 1 ? $"{index.Name} (building)" : index.Name;
+
     private static string KindOf(ChangeCause cause) => cause switch
     {
         ChangeCause.VersionStart => "version",
@@ -101,6 +104,9 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         return JsonNode.Parse(json.WrittenSpan);
     }
 
+    private static JsonNode? RowOf(ITable? table, ReadOnlySpan<byte> json) =>
+        table is null ? Shown.Json(json) : OmittedMembers.AddTo(Shown.Json(json), table.GetType().GenericTypeArguments[1]);
+
     private static JsonObject DescribeTimer(byte[] key, Excerpt call) => Shown.Marked(
         new JsonObject
         {
@@ -111,7 +117,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         },
         call);
 
-    private static JsonObject DescribeChange(byte[] key, Excerpt stored)
+    private JsonObject DescribeChange(byte[] key, Excerpt stored)
     {
         var number = OwnKeys.NumberOf(key);
         if (stored.IsTruncated || ChangeEncoding.TryRead(number, stored.Bytes) is not { } change)
@@ -131,10 +137,10 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         };
     }
 
-    private static JsonObject DescribeRow(RowChange row) => new()
+    private JsonObject DescribeRow(RowChange row) => new()
     {
         ["table"] = row.Table,
         ["key"] = Shown.Json(row.Key.Span),
-        ["row"] = row.IsRemoved ? null : Shown.Json(row.Row.Span),
+        ["row"] = row.IsRemoved ? null : RowOf(AllTables.FirstOrDefault(table => table.Name == row.Table), row.Row.Span),
     };
 }

@@ -2,6 +2,18 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
+/// <summary>How far the start of a version has come.</summary>
+internal enum VersionPhase : byte
+{
+    InForce = 0,
+
+    /// <summary><see cref="Clock.Version"/> is still in force, and cannot read the indexes that are being built for the next one.</summary>
+    Indexing = 1,
+
+    /// <summary>The migrations of <see cref="Clock.Version"/> are running, so no request or timer may see the tables.</summary>
+    Migrating = 2,
+}
+
 /// <summary>The state's counters, stored in one entry. Times are Unix milliseconds.</summary>
 internal record struct Clock
 {
@@ -34,8 +46,14 @@ internal record struct Clock
     /// <summary>The size of the retained changes.</summary>
     public long ChangeBytes { get; set; }
 
-    /// <summary>Whether the state has typed format 2. Only that format stores the following counters.</summary>
-    public bool IsFormat2 { get; set; }
+    /// <summary>The typed format of the state. Format 1 stores neither it nor the following counters.</summary>
+    public int Format { get; set; }
+
+    /// <summary>Whether the format is at least 2.</summary>
+    public readonly bool IsFormat2 => Format >= 2;
+
+    /// <summary>Whether the format is at least 3.</summary>
+    public readonly bool IsFormat3 => Format >= 3;
 
     /// <summary>Responses that were stored in format 1 may exist until this time.</summary>
     public long Format1ResponsesUntil { get; set; }
@@ -58,12 +76,17 @@ internal record struct Clock
     /// <summary>No stored response of an unnamed command has an earlier deadline.</summary>
     public long NextDeadline { get; set; }
 
+    /// <summary>The last version that began before format 3. Only that format stores this and the phase.</summary>
+    public int VersionBeforeFormat3 { get; set; }
+
+    public VersionPhase Phase { get; set; }
+
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
 
     public static Clock Read(EntryStore store)
     {
         if (!store.Entries.TryGet(Key, out var bytes))
-            return new Clock { NextTimer = Never, NextExpiry = Never };
+            return new Clock { Format = 1, NextTimer = Never, NextExpiry = Never };
         var from = new CanonicalReader(bytes);
         // A reader returns 0 after the end of its bytes.
         return new Clock
@@ -77,7 +100,7 @@ internal record struct Clock
             LastDropped = from.Int64(),
             DroppedHeight = from.Int64(),
             ChangeBytes = from.Int64(),
-            IsFormat2 = from.Byte() == 2,
+            Format = Math.Max(1, (int)from.Byte()),
             Format1ResponsesUntil = from.Int64(),
             WritingResponseBytes = from.Int64(),
             OtherResponseBytes = from.Int64(),
@@ -85,20 +108,28 @@ internal record struct Clock
             LastHeight = from.Int64(),
             LastHeightBytes = from.Int64(),
             NextDeadline = from.Int64(),
+            VersionBeforeFormat3 = from.Int32(),
+            Phase = (VersionPhase)from.Byte(),
         };
     }
 
     public readonly void Write(EntryStore store)
     {
-        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8)];
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1];
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
         if (IsFormat2)
         {
-            writer.Byte(2);
+            writer.Byte((byte)Format);
             Write(ref writer, [Format1ResponsesUntil, WritingResponseBytes, OtherResponseBytes, BurstBytes, LastHeight, LastHeightBytes]);
             writer.Int64(NextDeadline);
+        }
+
+        if (IsFormat3)
+        {
+            writer.Int32(VersionBeforeFormat3);
+            writer.Byte((byte)Phase);
         }
 
         store.Put(Key, bytes[..writer.Length]);

@@ -140,7 +140,7 @@ internal sealed class Declarations
 internal sealed class Handler(MethodInfo method, Type request, Type answer, bool isQuery)
 {
     private readonly MethodInvoker _invoker = MethodInvoker.Create(method);
-    private (int Version, JsonTypeInfo Request, JsonTypeInfo Answer) _json;
+    private (JsonRules Rules, JsonTypeInfo Request, JsonTypeInfo Answer) _json;
 
     public Type Request => request;
 
@@ -155,10 +155,10 @@ internal sealed class Handler(MethodInfo method, Type request, Type answer, bool
 
     public object? Invoke(TypedStateMachine machine, object record) => _invoker.Invoke(machine, record);
 
-    public (JsonTypeInfo Request, JsonTypeInfo Answer) JsonIn(int version)
+    public (JsonTypeInfo Request, JsonTypeInfo Answer) JsonIn(JsonRules rules)
     {
-        if (_json.Version != version)
-            _json = (version, TypedJson.In(version).GetTypeInfo(request), TypedJson.In(version).GetTypeInfo(answer));
+        if (_json.Rules != rules)
+            _json = (rules, TypedJson.In(rules).GetTypeInfo(request), TypedJson.In(rules).GetTypeInfo(answer));
         return (_json.Request, _json.Answer);
     }
 }

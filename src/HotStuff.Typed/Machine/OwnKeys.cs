@@ -14,6 +14,7 @@ internal enum OwnEntry : byte
     Response = (byte)'s',
     Timer = (byte)'t',
     Usage = (byte)'u',
+    Walk = (byte)'w',
 }
 
 /// <summary>Internal keys that are ordered by a number.</summary>

@@ -45,6 +45,7 @@ internal sealed class RequestLabels : IRequestLabels
         AnswerKind.TooLate or AnswerKind.OutOfTime => RequestOutcome.TooLate,
         AnswerKind.RequestReused => RequestOutcome.RequestReused,
         AnswerKind.NoRoom => RequestOutcome.NoRoom,
+        AnswerKind.Migrating => RequestOutcome.Migrating,
         _ => RequestOutcome.Failed,
     };
 

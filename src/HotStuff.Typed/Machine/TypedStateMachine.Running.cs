@@ -19,13 +19,11 @@ public abstract partial class TypedStateMachine
 
     Height IChangeFeed.LastChanged => Journal.LastChanged(_store, Clock.Read(_store));
 
+    private int VersionBegun => IsMigrating ? _clock.Version - 1 : _clock.Version;
+
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
-        _clock = Clock.Read(_store);
-        _context = context;
-        _ids = 0;
-        Caller = null;
-        AdvanceClock();
+        AdvanceClock(context);
         BeginVersions();
         RunTimers();
         _responses.ForgetOld(ref _clock);
@@ -42,17 +40,27 @@ public abstract partial class TypedStateMachine
         });
         _clock.Write(_store);
         Volatile.Write(ref _nextTimer, _clock.NextTimer);
-        _lastVersion = _clock.Version;
+        _lastVersion = VersionBegun;
+    }
+
+    VersionStep IVersionedMachine.StepTowardsVersion(in CommandContext context)
+    {
+        AdvanceClock(context);
+        var written = BeginVersions();
+        _clock.Write(_store);
+        return new VersionStep(HasBegun: VersionBegun >= context.Version, IsMigrating, written);
     }
 
     void IStateMachine.Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => ((IStateMachine)this).Query(default, query, result);
 
     void IStateMachine.Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        _clock = Clock.Read(_store);
+        (_clock, _isOrdered) = (Clock.Read(_store), false);
         var request = Envelope.Read(query);
         Caller = context.SeparatesAuthorities || request.Kind == RequestKind.Changes ? context.Grant : null;
-        if (request.Kind == RequestKind.Changes)
+        if (IsMigrating)
+            result.Write([(byte)AnswerKind.Migrating]);
+        else if (request.Kind == RequestKind.Changes)
             WriteChanges(PageRequest.Read(request.Body), result);
         else
             result.Write(request.Kind == RequestKind.Query ? RunQuery(request.Body) : [(byte)AnswerKind.NotUnderstood]);
@@ -60,10 +68,10 @@ public abstract partial class TypedStateMachine
 
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        (_clock, Caller, _hasReadNow) = (Clock.Read(_store), next.Grant, false);
+        (_clock, Caller, _hasReadNow, _isOrdered) = (Clock.Read(_store), next.Grant, false, false);
         var needsBlock = _clock.NextTimer <= next.Time?.ToUnixTimeMilliseconds()
-            || _clock.Version < next.Version
-            || (next.TypedFormat >= 2 && !IsFormat2);
+            || VersionBegun < next.Version
+            || _clock.Format < next.TypedFormat;
         if (needsBlock || Envelope.Read(query) is not { Kind: RequestKind.Query } request)
             return false;
         var answer = RunQuery(request.Body);
@@ -77,7 +85,7 @@ public abstract partial class TypedStateMachine
         State.Begin(isCommand: false);
         try
         {
-            return ChangeFilterFor(grant) is not null;
+            return IsMigrating || ChangeFilterFor(grant) is not null;
         }
         finally
         {
@@ -88,7 +96,7 @@ public abstract partial class TypedStateMachine
     Height? IChangeFeed.WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page)
     {
         (_clock, Caller) = (Clock.Read(_store), grant);
-        if (!topic.SequenceEqual(PageRequest.Topic) || Journal.RequestForNextBlock(_store, _clock, after) is not { } request)
+        if (IsMigrating || !topic.SequenceEqual(PageRequest.Topic) || Journal.RequestForNextBlock(_store, _clock, after) is not { } request)
             return null;
         WriteChanges(request, page);
         return new Height(request.UpTo);
@@ -100,7 +108,13 @@ public abstract partial class TypedStateMachine
 
     /// <summary>Whether a due timer or the start of a version may be waiting for a command to trigger it. Thread-safe.</summary>
     internal bool NeedsTick(DateTimeOffset now, int version) =>
-        _lastVersion < version || Volatile.Read(ref _nextTimer) <= now.ToUnixTimeMilliseconds();
+        !HasBegun(version) || Volatile.Read(ref _nextTimer) <= now.ToUnixTimeMilliseconds();
+
+    /// <summary>Whether a command has run since the version came into force. Thread-safe.</summary>
+    internal bool HasBegun(int version) => _lastVersion >= version;
+
+    /// <summary>An index reads rows as it did when it was built. Otherwise it might not find its own entries.</summary>
+    internal JsonRules JsonRulesOfIndex(int since) => new(RulesVersion, _clock.IsFormat3 && since > _clock.VersionBeforeFormat3);
 
     /// <summary>
     /// Whether the exception depends on the machine. It may not occur on other replicas, so this replica stops before its state diverges.
@@ -139,52 +153,82 @@ public abstract partial class TypedStateMachine
         }
     }
 
-    private void AdvanceClock()
+    private void AdvanceClock(in CommandContext context)
     {
+        (_clock, _context, _ids, _isOrdered, Caller) = (Clock.Read(_store), context, 0, true, null);
         var time = Math.Max(_clock.Time, _context.Time?.ToUnixTimeMilliseconds() ?? 0);
         Journal.LetTimePass(ref _clock, time - _clock.Time);
         _clock.Time = time;
-        // The migration rewrites nothing, because format 2 reads all entries of format 1.
-        if (_context.TypedFormat >= 2 && !IsFormat2)
-        {
-            _clock.IsFormat2 = true;
+        if (_context.TypedFormat <= _clock.Format)
+            return;
+        // Nothing is rewritten, because each format reads all entries of the earlier ones.
+        if (!IsFormat2)
             _clock.Format1ResponsesUntil = StoredResponses.AllExpiredAt(_clock);
-        }
+        if (!_clock.IsFormat3)
+            _clock.VersionBeforeFormat3 = _clock.Version;
+        _clock.Format = _context.TypedFormat;
     }
 
-    private void BeginVersions()
+    /// <summary>Does the block's share of the work for new versions, and returns the size of its writes.</summary>
+    private long BeginVersions()
     {
-        while (_clock.Version < _context.Version)
+        if (VersionBegun >= _context.Version)
+            return 0;
+        var (walk, written) = (new RowWalk(_store, State), 0L);
+        var mayContinue = walk.TryStartStep(_context.Height, _context.BeginsVersionsInSteps ? StepBytes : null);
+        while (mayContinue && VersionBegun < _context.Version)
         {
             State.Begin(isCommand: true);
             try
             {
-                _clock.Version++;
-                foreach (var (table, _) in Declarations.Tables)
-                    table.FillNewIndexes();
-                Begin(_clock.Version);
-                if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
-                {
-                    var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
-                    var call = Envelope.Call(Change.VersionStart, json);
-                    CommitChange(ChangeCause.VersionStart, call, "null"u8);
-                    _views.ReportOwn(ChangeCause.VersionStart, _context, call, Envelope.Answer(AnswerKind.Answer, "null"));
-                }
-                else
-                {
+                _clock.Phase = ContinueVersionStart(walk);
+                mayContinue = _clock.Phase == VersionPhase.InForce;
+                if (!mayContinue)
                     Commit();
-                }
+                written += State.ChangedBytes;
             }
             finally
             {
                 State.End();
             }
         }
+
+        return written;
     }
+
+    /// <summary>Builds the next version's indexes, runs its migrations, and begins it. Returns how far the step got.</summary>
+    private VersionPhase ContinueVersionStart(RowWalk walk)
+    {
+        if (!IsMigrating)
+        {
+            if (!walk.TryFinish(IndexesOfNextVersion().Passes()))
+                return VersionPhase.Indexing;
+            (_clock.Version, _clock.Phase) = (_clock.Version + 1, VersionPhase.InForce);
+        }
+
+        if (!walk.TryFinish(MigrationsTo(_clock.Version)))
+            return VersionPhase.Migrating;
+        Begin(_clock.Version);
+        if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
+        {
+            var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
+            var call = Envelope.Call(Change.VersionStart, json);
+            CommitChange(ChangeCause.VersionStart, call, "null"u8);
+            _views.ReportOwn(ChangeCause.VersionStart, _context, call, Envelope.Answer(AnswerKind.Answer, "null"));
+        }
+        else
+        {
+            Commit();
+        }
+
+        return VersionPhase.InForce;
+    }
+
+    private NewIndexes IndexesOfNextVersion() => new(Declarations, _clock.Version + 1, _store, State);
 
     private void RunTimers()
     {
-        if (_clock.NextTimer > _clock.Time)
+        if (_clock.NextTimer > _clock.Time || IsMigrating)
             return;
         var (key, due) = OwnKeys.FirstFrom(_store, OwnKeys.Of(OwnEntry.Timer, _clock.NextTimer));
         for (; due <= _clock.Time; (key, due) = OwnKeys.FirstFrom(_store, key!))
@@ -224,6 +268,8 @@ public abstract partial class TypedStateMachine
             return Repeat(known);
         if (StoredResponses.CheckDeadline(command, _clock) is { } untimely)
             return untimely;
+        if (IsMigrating)
+            return [(byte)AnswerKind.Migrating];
 
         var maxBytes = MaxStoredResponseBytesIn(RulesVersion);
         if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, maxBytes, _clock))
@@ -249,7 +295,7 @@ public abstract partial class TypedStateMachine
     }
 
     private byte[] MeaningOf(byte[] call, Handler? handler) =>
-        (handler is null ? null : TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(RulesVersion).Request)))
+        (handler is null ? null : TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(JsonRules).Request)))
         ?? Fingerprint.OfBytes(call);
 
     /// <summary>Finds a response from before the migration. The retry may have UTF-8 where the first attempt had escapes.</summary>
@@ -277,7 +323,8 @@ public abstract partial class TypedStateMachine
         return Envelope.Answer(AnswerKind.Failed, problem);
     }
 
-    private byte[] RunQuery(ReadOnlySpan<byte> call) => Run(call, TryRead(call, isQuery: true), ChangeCause.Client);
+    private byte[] RunQuery(ReadOnlySpan<byte> call) =>
+        IsMigrating ? [(byte)AnswerKind.Migrating] : Run(call, TryRead(call, isQuery: true), ChangeCause.Client);
 
     private byte[] Run(ReadOnlySpan<byte> call, (Handler Handler, object Request)? read, ChangeCause cause)
     {
@@ -308,6 +355,8 @@ public abstract partial class TypedStateMachine
         var change = IsFormat2
             ? _changes.InFormat2(_context, _clock, cause, call, answer, State)
             : ChangeEncoding.InFormat1(_context.Height, _clock.Time, call, answer);
+        if (_clock.Phase == VersionPhase.Indexing)
+            IndexesOfNextVersion().FollowCommand();
         Commit();
         Journal.Add(_store, ref _clock, change, cause);
         LastRun = (WasRepeated: false, _clock.LastChange);
@@ -325,7 +374,7 @@ public abstract partial class TypedStateMachine
         {
             if (Caller is { } grant && WhyDenied(grant, request) is { } denial)
                 return Envelope.Answer(AnswerKind.Denied, denial);
-            var answer = TypedJson.Write(handler.Invoke(this, request), handler.JsonIn(RulesVersion).Answer, IsFormat2);
+            var answer = TypedJson.Write(handler.Invoke(this, request), handler.JsonIn(JsonRules).Answer, IsFormat2);
             return handler.IsQuery || answer.Length <= MaxResponseBytes
                 ? [(byte)AnswerKind.Answer, .. answer]
                 : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
@@ -340,6 +389,11 @@ public abstract partial class TypedStateMachine
         }
         catch (CallerMistakeException mistake)
         {
+            return Envelope.Answer(AnswerKind.NotUnderstood, mistake.Message);
+        }
+        catch (NullBoundException mistake) when (_clock.IsFormat3 || !_isOrdered)
+        {
+            // In the blocks of earlier formats the response is Failed, which is part of the state.
             return Envelope.Answer(AnswerKind.NotUnderstood, mistake.Message);
         }
         catch (Exception exception) when (handler.IsQuery || !IsOfMachine(exception))
@@ -362,7 +416,7 @@ public abstract partial class TypedStateMachine
             return null;
         try
         {
-            return JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(RulesVersion).Request) is { } request
+            return JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(JsonRules).Request) is { } request
                 && request.GetType() == handler.Request
                 ? (handler, request)
                 : null;
@@ -377,6 +431,9 @@ public abstract partial class TypedStateMachine
     private string? WhyNotQuery(ClientGrant grant, in Envelope query)
     {
         (_clock, Caller) = (Clock.Read(_store), grant);
+        // The rules must not see half-migrated tables, and the query gets no data anyway.
+        if (IsMigrating)
+            return null;
         var request = query.Kind == RequestKind.Changes ? new ReadChanges()
             : query.Kind == RequestKind.Query ? TryRead(query.Body, isQuery: true)?.Request
             : null;

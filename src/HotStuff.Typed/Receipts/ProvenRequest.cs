@@ -84,6 +84,7 @@ public sealed class ProvenRequest
         AnswerKind.Denied => "denied",
         AnswerKind.OutOfTime => "deadline out of range",
         AnswerKind.NoRoom => "no room for the response",
+        AnswerKind.Migrating => "rows were being migrated",
         _ => null,
     };
 

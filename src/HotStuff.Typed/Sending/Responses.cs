@@ -14,6 +14,9 @@ internal static class Responses
             MayHaveRun = true,
         };
 
+    public static HotStuffClientException Migrating() =>
+        new(ClientFailure.Overloaded, "a new version of the rules is migrating rows; retry when it has begun") { MayHaveRun = false };
+
     /// <summary>Returns the JSON of a successful response, and throws for any other.</summary>
     public static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, IHotStuffClient client, bool isNamed = false)
     {

@@ -97,6 +97,7 @@ internal sealed class Submitter(IHotStuffClient client)
         _ when status != CommandStatus.Executed => new(ClientFailure.ResultForgotten, "it ran, but its answer is too long to be sent"),
         [(byte)AnswerKind.OutOfTime, ..] =>
             new(ClientFailure.TimedOut, "its deadline is far from the chain's time: check the clocks of client and replicas"),
+        [(byte)AnswerKind.Migrating] => Responses.Migrating(),
         [(byte)AnswerKind.NoRoom] => new(
             ClientFailure.Overloaded,
             $"this caller has used up its share of the stored responses ({nameof(TypedStateMachine.MaxStoredResponseBytesIn)}); "

@@ -17,6 +17,6 @@ internal interface ITable
 
     void Attach(TypedStateMachine owner, int since);
 
-    /// <summary>Adds the existing rows to the indexes that the active version introduces.</summary>
-    void FillNewIndexes();
+    /// <summary>Reads a stored row as that version does; null if there is none, or if it cannot be read.</summary>
+    object? ReadableRowIn(int version, byte[]? json);
 }

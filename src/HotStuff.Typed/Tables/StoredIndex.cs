@@ -47,12 +47,9 @@ internal sealed class StoredIndex(string table, IndexDeclaration declaration)
         return new IndexUpdate(removed, added);
     }
 
-    /// <summary>Indexes a row that is older than the index.</summary>
-    public void AddStored(CommandStore store, ReadOnlySpan<byte> rowKey, object? row)
-    {
-        if (EntryOfStored(row, rowKey) is { } entry && EntryStore.IsKey(entry))
-            store.Put(entry, []);
-    }
+    /// <summary>Like <see cref="Plan"/>, for a row that is older than the index's version, and so cannot be refused.</summary>
+    public IndexUpdate PlanUnchecked(ReadOnlySpan<byte> rowKey, object? before, object? after) =>
+        new(EntryOfStored(before, rowKey), EntryOfStored(after, rowKey) is { } entry && EntryStore.IsKey(entry) ? entry : null);
 
     private byte[]? EntryOf(object? row, ReadOnlySpan<byte> rowKey)
     {

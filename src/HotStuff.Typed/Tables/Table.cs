@@ -32,7 +32,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private readonly StoredIndex[] _indexes;
     private TypedStateMachine? _owner;
     private JsonTypeInfo<TRow>? _json;
-    private int _jsonVersion;
+    private JsonRules _jsonRules;
     private int _since;
 
     /// <summary>Declares a table. The name identifies its stored rows, and must never change.</summary>
@@ -86,8 +86,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     {
         get
         {
-            if (Owner.RulesVersion is var version && version != _jsonVersion)
-                (_json, _jsonVersion) = ((JsonTypeInfo<TRow>)TypedJson.In(version).GetTypeInfo(typeof(TRow)), version);
+            if (Owner.JsonRules is var rules && rules != _jsonRules)
+                (_json, _jsonRules) = (JsonIn(rules), rules);
             return _json!;
         }
     }
@@ -168,6 +168,22 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return new(State, stored.KeyFormat, EntryRange.Of(stored.Prefix), entry => RowAt(stored, entry.Key));
     }
 
+    /// <summary>Declares a migration for <see cref="TypedStateMachine.MigrationsTo"/>, which visits all rows in key order.</summary>
+    /// <remarks>Like an index, it skips a row that is null or cannot be read.</remarks>
+    /// <param name="visit">
+    /// May read and write any table, but must keep nothing in variables from one row to the next. It also gets the rows that it adds to
+    /// this table under later keys.
+    /// </param>
+    public TableMigration ForEachRow(Action<TKey, TRow> visit)
+    {
+        ArgumentNullException.ThrowIfNull(visit);
+        return new TableMigration(this, (key, json) =>
+        {
+            if (ReadableRowOf(json, Json) is TRow row)
+                visit(KeyOf(key), row);
+        });
+    }
+
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => ByKey().GetEnumerator();
 
@@ -175,19 +191,9 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     void ITable.Attach(TypedStateMachine owner, int since) => (_owner, _since) = (owner, since);
 
-    void ITable.FillNewIndexes()
-    {
-        var added = Array.FindAll(_indexes, index => index.Declaration.Since == Owner.RulesVersion);
-        // A table has no rows before its own version.
-        if (added.Length == 0 || Owner.RulesVersion <= _since)
-            return;
-        foreach (var (key, json) in State.Scan(_prefix, _countKey))
-        {
-            var row = ReadableRowOf(json);
-            foreach (var index in added)
-                index.AddStored(State, key.AsSpan(_prefix.Length), row);
-        }
-    }
+    object? ITable.ReadableRowIn(int version, byte[]? json) => ReadableRowOf(json, JsonIn(Owner.JsonRules with { Version = version }));
+
+    private static JsonTypeInfo<TRow> JsonIn(JsonRules rules) => (JsonTypeInfo<TRow>)TypedJson.In(rules).GetTypeInfo(typeof(TRow));
 
     /// <summary>Encodes a key. The span is valid until the next call.</summary>
     private ReadOnlySpan<byte> BytesOf(TKey key)
@@ -208,11 +214,11 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private TRow RowOf(byte[] json) => JsonSerializer.Deserialize(json, Json)!;
 
     // A constructor can reject a row that a with expression has written. No index has such a row, and it must not stop the replicas.
-    private object? ReadableRowOf(byte[] json)
+    private static object? ReadableRowOf(byte[]? json, JsonTypeInfo<TRow> type)
     {
         try
         {
-            return RowOf(json);
+            return json is null ? null : (object?)JsonSerializer.Deserialize(json, type);
         }
         catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
         {
@@ -236,12 +242,21 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         var active = _indexes.Length == 0 ? _indexes : Array.FindAll(_indexes, IsActive);
         if (active.Length == 0)
             return [];
-        var before = State.Find(key) is { } stored ? ReadableRowOf(stored) : null;
-        // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
-        var after = json is null ? null : (object?)RowOf(json);
+        var stored = State.Find(key);
         var updates = new IndexUpdate[active.Length];
+        (JsonRules Rules, object? Before, object? After) read = default;
         for (var i = 0; i < active.Length; i++)
-            updates[i] = active[i].Plan(State, key[_prefix.Length..], before, after);
+        {
+            if (Owner.JsonRulesOfIndex(Math.Max(_since, active[i].Declaration.Since)) is var rules && rules != read.Rules)
+            {
+                var type = rules == Owner.JsonRules ? Json : JsonIn(rules);
+                // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
+                read = (rules, ReadableRowOf(stored, type), json is null ? null : (object?)JsonSerializer.Deserialize(json, type));
+            }
+
+            updates[i] = active[i].Plan(State, key[_prefix.Length..], read.Before, read.After);
+        }
+
         return updates;
     }
 

@@ -9,6 +9,11 @@ namespace HotStuff.Typed;
 [SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentException.")]
 internal sealed class CallerMistakeException(string message) : ArgumentException(message);
 
+/// <summary>A range's key, or a part of it, is null. An empty range would wrongly say that no row has that key.</summary>
+[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentNullException.")]
+internal sealed class NullBoundException() : ArgumentNullException(
+    paramName: null, "a key to look up is null, or has a part that is null: indexes do not list such rows");
+
 /// <summary>
 /// A unique index already has the key. That depends on the state, so the caller gets a refusal, which is stored for retries. The message is
 /// part of the response.

@@ -28,7 +28,7 @@ public sealed class TableIndex<TIndexKey, TRow> : TableIndex<TRow>
     /// <param name="unique">
     /// Whether a command that gives a row the index key of another row is refused, with the code <c>DuplicateKey</c>.
     /// </param>
-    /// <param name="since">The version of the rules that introduces the index. The existing rows are indexed when it begins.</param>
+    /// <param name="since">The version of the rules that introduces the index. It begins once the existing rows are indexed.</param>
     /// <exception cref="ArgumentException">The name does not have 1 to 64 visible ASCII characters, or the version is below 1.</exception>
     public TableIndex(string name, Func<TRow, TIndexKey?> key, bool unique = false, int since = 1)
         : base(new IndexDeclaration(name, typeof(TIndexKey), row => key((TRow)row), unique, since))

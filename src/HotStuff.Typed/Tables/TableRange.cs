@@ -7,7 +7,10 @@ namespace HotStuff.Typed;
 /// Rows of a table, in the order of their keys or of an index. Rows with the same index key are in the order of their own keys. The methods
 /// return a new range, and rows are read only when a range is enumerated.
 /// </summary>
-/// <remarks>Bounds refer to the ascending order, also in a descending range.</remarks>
+/// <remarks>
+/// Bounds refer to the ascending order, also in a descending range. No index has the rows whose key is null, so a bound that is null ends
+/// the request with <see cref="RefusalKind.NotUnderstood"/>.
+/// </remarks>
 /// <typeparam name="TOrder">The type of the key that orders the rows: the table's key, or the index key.</typeparam>
 /// <typeparam name="TKey">The type of the table's key.</typeparam>
 /// <typeparam name="TRow">The type of the table's rows.</typeparam>
@@ -44,7 +47,8 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
 
     /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
     public TableRange<TOrder, TKey, TRow> Within<TFirst>(TFirst first)
-        where TFirst : notnull => With(_entries.StartingWith(_order.BytesOfFirst(_entries.Prefix, first)));
+        where TFirst : notnull =>
+        first is null ? throw new NullBoundException() : With(_entries.StartingWith(_order.BytesOfFirst(_entries.Prefix, first)));
 
     /// <summary>The same rows, starting with the highest key.</summary>
     public TableRange<TOrder, TKey, TRow> Descending() => With(_entries with { IsDescending = true });
@@ -77,7 +81,8 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
 
     private byte[] BytesOf(TOrder key)
     {
-        ArgumentNullException.ThrowIfNull(key);
+        if (key is null || _order.HasNullPart(key))
+            throw new NullBoundException();
         return _order.BytesOf(_entries.Prefix, key);
     }
 }

@@ -54,8 +54,10 @@ internal static class EpochWarnings
             yield return $"{skipped} replica numbers are skipped, and can never be used";
         if (next.StateMachineVersion > current.StateMachineVersion)
             yield return $"version {next.StateMachineVersion} of the state machine's rules takes effect, which cannot be undone";
+        if (next.StateMachineVersion > current.StateMachineVersion && !after.Format.BeginsVersionsInSteps)
+            yield return "a typed service builds its new indexes in one block, which can exhaust its memory: --typed-format 3 avoids that";
         if (after.TypedFormat > before.TypedFormat)
-            yield return $"typed format {after.TypedFormat} cannot be undone, and older binaries cannot follow the chain";
+            yield return $"typed format {after.TypedFormat} cannot be undone, and older binaries cannot follow the chain, including clients";
         if (after.MaxSessions < before.MaxSessions)
             yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
         if (after.KeptResultBytes < before.KeptResultBytes)

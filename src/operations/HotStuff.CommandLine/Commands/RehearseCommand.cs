@@ -18,7 +18,8 @@ internal sealed class RehearseCommand : HostCommand
     public RehearseCommand()
         : base(
             "rehearse",
-            "Tests an upgrade: replays stored blocks with the old and the new binary, and reports the first command on which they differ.")
+            "Tests an upgrade: replays stored blocks with the old and the new binary, and reports the first command on which they differ. "
+            + "Then begins the new version of the rules, and prints its cost.")
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
@@ -39,6 +40,7 @@ internal sealed class RehearseCommand : HostCommand
         try
         {
             var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, Path.Combine(folder.FullName, name)));
+            plans[1] = plans[1] with { BeginsVersions = true };
             foreach (var (program, plan) in programs.Zip(plans))
                 await RunAsync(program, plan, folder.FullName, cancellationToken);
             var (isSame, verdict) = Transcript.Compare(File.ReadLines(plans[0].TranscriptFile), File.ReadLines(plans[1].TranscriptFile));

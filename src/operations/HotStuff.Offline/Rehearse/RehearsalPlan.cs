@@ -7,7 +7,7 @@ namespace HotStuff.Offline;
 
 /// <summary>
 /// Executes the blocks of a copied data directory and writes a <see cref="Transcript"/>. Binaries of different versions read the plan's
-/// file, so its members must not change.
+/// file, so members may only be added.
 /// </summary>
 internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, string TranscriptFile)
 {
@@ -16,6 +16,9 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     /// that setting, fail at start-up instead of running a replica.
     /// </summary>
     public const string Variable = "HOTSTUFF__REHEARSAL_FILE";
+
+    /// <summary>Whether the versions that are not in force yet begin after the replay.</summary>
+    public bool BeginsVersions { get; init; }
 
     public static RehearsalPlan Load(string path) => JsonSerializer.Deserialize<RehearsalPlan>(File.ReadAllBytes(path))!;
 
@@ -34,6 +37,8 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             transcript.Begin(offline.State);
             offline.ExecuteAll();
             transcript.End(offline.State.Height, offline.State.Digest());
+            if (BeginsVersions)
+                transcript.BeginVersions(offline.State, HostRuntime.Default.Time);
         }
         catch (Exception exception) when (exception is not StoreException)
         {

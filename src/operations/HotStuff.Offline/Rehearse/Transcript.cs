@@ -12,12 +12,36 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
     private const string Start = "start";
     private const string Finish = "end";
     private const string Failure = "failure";
+    private const string Cost = "cost";
 
     private EntryDifference? _difference;
     private string _running = "the start\tthe snapshot";
 
-    /// <summary>Compares two transcripts. The verdict is one line.</summary>
+    /// <summary>Compares two transcripts. The verdict is one line. If they are the same, a line for each new version follows.</summary>
     public static (bool IsSame, string Verdict) Compare(IEnumerable<string> oldLines, IEnumerable<string> newLines)
+    {
+        using var rest = newLines.GetEnumerator();
+        var (isSame, verdict) = CompareReplays(oldLines, Remaining());
+        while (isSame && rest.MoveNext())
+        {
+            (isSame, verdict) = rest.Current.Split('\t') switch
+            {
+                [Cost, var cost] => (true, verdict + Environment.NewLine + cost),
+                [Failure, var place, var command, var problem] => (false, $"{place}, {command}: the new program fails: {problem}"),
+                _ => (true, verdict),
+            };
+        }
+
+        return (isSame, verdict);
+
+        IEnumerable<string> Remaining()
+        {
+            while (rest.MoveNext())
+                yield return rest.Current;
+        }
+    }
+
+    private static (bool IsSame, string Verdict) CompareReplays(IEnumerable<string> oldLines, IEnumerable<string> newLines)
     {
         var (commands, strange, start) = (0L, 0L, "");
         foreach (var (old, next) in oldLines.Zip(newLines, (a, b) => (a.Split('\t'), b.Split('\t'))))
@@ -67,6 +91,29 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
     }
 
     public void End(Height height, Digest state) => lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
+
+    /// <summary>After <see cref="End"/>, begins the machine's later versions in the format that a draft would choose.</summary>
+    public void BeginVersions(ReplicatedState state, TimeProvider time)
+    {
+        if (machine is not IVersionedMachine versioned)
+            return;
+        _difference?.Detach();
+        var limits = state.Limits with { TypedFormat = state.Limits.TypedFormatOfNextVersion };
+        var context = new CommandContext
+        {
+            Height = state.Height,
+            Time = state.Last?.Time,
+            Version = state.VersionIn(state.Last?.Epoch ?? Epoch.Genesis),
+            TypedFormat = limits.TypedFormat,
+            BeginsVersionsInSteps = limits.Format.BeginsVersionsInSteps,
+        };
+        while (context.Version < machine.LatestVersion)
+        {
+            context = context with { Version = context.Version + 1 };
+            _running = $"after block {state.Height.Number}\tthe start of version {context.Version}";
+            lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time)}");
+        }
+    }
 
     public void Fail(Exception exception) =>
         lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");

@@ -8,13 +8,13 @@ namespace HotStuff.NodeSimulation;
 /// <summary>
 /// The typed service that the seeds run. Every command appends a numbered posting, so the state shows the order of execution.
 /// </summary>
-internal class Ledger : TypedStateMachine
+internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedStateMachine
 {
     private static readonly TableIndex<int?, Posting> ByAccount = new("by-account", posting => posting.Account);
 
     private static readonly TableIndex<string, Voucher> ByCode = new("by-code", voucher => voucher.Code, unique: true);
 
-    private readonly Table<long, Posting> _postings = new("postings", ByAccount);
+    private readonly Table<long, Posting> _postings = new("postings", [ByAccount, .. laterIndexes]);
     private readonly Table<VoucherKey, Voucher> _vouchers = new("vouchers", ByCode);
     private readonly Table<long, bool> _queue = new("queue");
     private readonly Table<(string Bank, int Account), long> _balances = new("balances");
@@ -44,6 +44,27 @@ internal class Ledger : TypedStateMachine
         None = 0,
         Shop = 1,
         Travel = 2,
+    }
+
+    // About three postings.
+    internal override int StepBytes => 2048;
+
+    protected Table<long, Posting> Postings => _postings;
+
+    public List<Posting> ReadPostings()
+    {
+        State.Begin(isCommand: false);
+        var postings = new List<Posting>();
+        string? cursor = null;
+        do
+        {
+            var page = Query(new ListPostings(cursor));
+            postings.AddRange(page.Items);
+            cursor = page.Next;
+        }
+        while (cursor is not null);
+        State.End();
+        return postings;
     }
 
     public Posting Apply(Deposit deposit)
@@ -123,7 +144,7 @@ internal class Ledger : TypedStateMachine
         return _postings[number] = new Posting(number, kind, id, account, amount, balance, Now, reminder, Note: "", Tag: null);
     }
 
-    private static void Require(bool isConsistent)
+    protected static void Require(bool isConsistent)
     {
         if (!isConsistent)
             throw new InvalidOperationException("A table contradicts itself.");
@@ -177,8 +198,13 @@ internal class Ledger : TypedStateMachine
 }
 
 /// <summary>The next release of the ledger, with version 2 of the rules.</summary>
-internal sealed class LedgerVersion2 : Ledger
+internal sealed class LedgerVersion2() : Ledger(ByRequest)
 {
+    private static readonly TableIndex<long, Posting> ByRequest = new("by-request", posting => posting.Id, since: 2);
+
+    [Since(2)]
+    private readonly Table<Kind, int> _openingCounts = new("opening-counts");
+
     [Since(2)]
     private readonly Table<Guid, ImmutableArray<long>> _bonuses = new("bonuses");
 
@@ -190,10 +216,17 @@ internal sealed class LedgerVersion2 : Ledger
         return Post(Kind.Bonus, bonus.Id, bonus.Account, amount: 7);
     }
 
+    protected override IReadOnlyList<TableMigration> MigrationsTo(int version) => version == 2
+        ? [Postings.ForEachRow((_, posting) => _openingCounts[posting.Kind] = _openingCounts.GetValueOrDefault(posting.Kind) + 1)]
+        : [];
+
     protected override void Begin(int version)
     {
-        if (version == 2)
-            _bonuses[Guid.Empty] = [];
+        if (version != 2)
+            return;
+        _bonuses[Guid.Empty] = [];
+        Require(Postings.By(ByRequest).SequenceEqual(Postings.OrderBy(row => row.Value.Id)));
+        Require(_openingCounts.Values.Sum() == Postings.Count);
     }
 
     [Since(2)]

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using System.Text;
 using HotStuff.Client;
@@ -19,6 +18,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private readonly List<(long Id, ICommand<Posting> Command)> _keyed = [];
     private readonly List<long> _reminders = [];
     private readonly List<Posting> _followed = [];
+    private readonly List<Change> _feed = [];
     private List<Posting> _postings = [];
     private long _lastId;
     private int? _version;
@@ -37,6 +37,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     {
         _history.ContinueFrom(ReadPostings());
         _followed.Clear();
+        _feed.Clear();
         _keyed.Clear();
         _version = null;
         base.Start();
@@ -60,7 +61,9 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     {
         var postings = ReadPostings();
         _history.Verify(postings);
-        VerifyGarbageIsNotStored();
+        var ledger = new LedgerVersion2();
+        new ExportCheck(World).Verify(ledger, _feed, postings);
+        VerifyGarbageIsNotStored(ledger);
         if (_followed.Zip(postings).FirstOrDefault(pair => pair.First != pair.Second) is ({ } followed, var posting))
             World.Fail(Checks.ChangesInOrder, $"the subscriber got {followed} in place of {posting}");
     }
@@ -268,6 +271,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         if (change.Version > _version && !change.StartsVersion && _version is not null)
             World.Fail(Checks.ChangesInOrder, $"the subscriber was not told that version {change.Version} has begun");
         _version = change.Version;
+        _feed.Add(change);
         if (change.StartsVersion)
             return;
         var posting = TypedJson.ReadLeniently<Posting>(change.Answer.Span);
@@ -277,10 +281,8 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     }
 
     /// <summary>Each valid request may leave one stored response.</summary>
-    private void VerifyGarbageIsNotStored()
+    private void VerifyGarbageIsNotStored(Ledger ledger)
     {
-        var ledger = new LedgerVersion2();
-        _ = World.Chain.Replay(ledger).Last();
         using var entry = ((IStoredMachine)ledger).Store.Entries.OpenCursor();
         var responses = 0;
         for (entry.Seek([0], [1]); entry.IsValid; entry.Next())
@@ -289,21 +291,11 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
             World.Fail(Checks.Bounded, $"the state has {responses} responses after {_lastId} valid requests");
     }
 
-    /// <summary>The postings that the committed blocks give.</summary>
+    /// <summary>The postings that the committed blocks give. A query would get none during a migration.</summary>
     private List<Posting> ReadPostings()
     {
-        var state = World.Chain.Replay(new LedgerVersion2()).Last();
-        var postings = new List<Posting>();
-        string? cursor = null;
-        do
-        {
-            var answer = new ArrayBufferWriter<byte>();
-            state.Query([(byte)RequestKind.Query, .. Envelope.Call(new ListPostings(cursor), version: 1)], answer);
-            var page = TypedJson.ReadLeniently<TablePage<Posting>>(answer.WrittenSpan[1..]);
-            postings.AddRange(page.Items);
-            cursor = page.Next;
-        }
-        while (cursor is not null);
-        return postings;
+        var ledger = new LedgerVersion2();
+        _ = World.Chain.Replay(ledger).Last();
+        return ledger.ReadPostings();
     }
 }

@@ -1,0 +1,56 @@
+namespace HotStuff.Typed;
+
+/// <summary>
+/// Builds the indexes that a version adds to existing tables. They end up as if they had been built in the block in which it begins.
+/// </summary>
+internal sealed class NewIndexes(Declarations declarations, int version, EntryStore store, CommandStore state)
+{
+    // Ordered by name, because the programs of two replicas may declare their fields in different orders.
+    private IEnumerable<ITable> Tables => declarations.Tables
+        .Where(declared => declared.Since < version && declared.Table.Indexes.Any(IsNew))
+        .Select(declared => declared.Table)
+        .OrderBy(table => table.Name, StringComparer.Ordinal);
+
+    /// <summary>The passes that index the existing rows.</summary>
+    public List<TableMigration> Passes() =>
+        [.. Tables.Select(table => new TableMigration(table, (key, row) => Update(table, key, before: null, row)))];
+
+    /// <summary>Indexes what a command of the previous version is about to commit. That version has no reason to refuse a row.</summary>
+    public void FollowCommand()
+    {
+        var growth = 0L;
+        foreach (var table in Tables)
+        {
+            foreach (var key in ChangedKeysOf(table))
+            {
+                var (before, after) = (store.Entries.TryGet(key, out var stored) ? stored.ToArray() : null, state.Find(key));
+                // Another replica's program may skip a write that changes nothing.
+                if (before.AsSpan().SequenceEqual(after))
+                    continue;
+                Update(table, key, before, after);
+                growth += Math.Max(0, RowWalk.WeightOf(key, after) - RowWalk.WeightOf(key, before));
+            }
+        }
+
+        if (growth > 0)
+            new RowWalk(store, state).Extend(growth);
+    }
+
+    private bool IsNew(StoredIndex index) => index.Declaration.Since == version;
+
+    private List<byte[]> ChangedKeysOf(ITable table)
+    {
+        var keys = new List<byte[]>();
+        using var change = state.OpenChanges()!;
+        for (change.Seek(table.Prefix, table.CountKey); change.IsValid; change.Next())
+            keys.Add(change.Key.ToArray());
+        return keys;
+    }
+
+    private void Update(ITable table, byte[] key, byte[]? before, byte[]? after)
+    {
+        var (old, row) = (table.ReadableRowIn(version, before), table.ReadableRowIn(version, after));
+        foreach (var index in table.Indexes.Where(IsNew))
+            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row).WriteTo(state);
+    }
+}

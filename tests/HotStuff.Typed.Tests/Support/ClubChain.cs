@@ -1,0 +1,69 @@
+using System.Buffers;
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed.Tests;
+
+/// <summary>Visits ten rows in a block.</summary>
+public class SlowClub : Club
+{
+    internal override int StepBytes => 5_300;
+}
+
+public sealed class MigratingClub : SlowClub
+{
+    protected override IReadOnlyList<TableMigration> MigrationsTo(int version) =>
+        version == 2 ? [Fellows.ForEachRow((id, fellow) => Fellows[id] = fellow with { Fee = fellow.Fee * 100 })] : [];
+}
+
+/// <summary>Executes blocks as a replica does, one each second.</summary>
+internal sealed class ClubChain
+{
+    private readonly List<(int Version, int Format)> _epochs;
+    private int _sequence;
+
+    public ClubChain(IStateMachine machine, int format = 3)
+    {
+        (Machine, _epochs) = (machine, [(1, format)]);
+        State = new ReplicatedState(machine, new ProtocolLimits { TypedFormat = format })
+        {
+            VersionIn = epoch => _epochs[(int)epoch.Number].Version,
+            LimitsIn = epoch => new ProtocolLimits { TypedFormat = _epochs[(int)epoch.Number].Format },
+        };
+    }
+
+    public IStateMachine Machine { get; }
+
+    public ReplicatedState State { get; }
+
+    public List<string> IndexEntries =>
+        [.. Machine.EntriesOf().Where(entry => entry.Key is [0, (byte)OwnEntry.Index, ..]).Select(entry => Convert.ToHexString(entry.Key))];
+
+    public static byte[] QueryOf(object query) => [(byte)RequestKind.Query, .. Envelope.Call(query, TypedJson.Latest)];
+
+    public void Enter(int version, int format = 3) => _epochs.Add((version, format));
+
+    public string Send(object command, byte? key = null) => Run(Envelope.Command(
+        RequestKind.NamedCommand, [key ?? 0, .. new byte[11], .. BitConverter.GetBytes(key is null ? _sequence : 0)], Machines.Start + 3_600_000,
+        Envelope.Call(command, TypedJson.Latest)));
+
+    public string Query(object query)
+    {
+        var answer = new ArrayBufferWriter<byte>();
+        State.Query(query as byte[] ?? QueryOf(query), answer);
+        return Envelope.DescribeAnswer([], answer.WrittenSpan);
+    }
+
+    /// <summary>Executes one block, and describes the response to its first command.</summary>
+    public string Run(params ReadOnlyMemory<byte>[] commands)
+    {
+        var batch = CommandSegment.Create(new ClientId(1), _sequence + 1, commands);
+        _sequence += commands.Length;
+        var (epoch, height) = (new Epoch(_epochs.Count - 1), State.Height.Next);
+        var parent = new QuorumCertificate(new VoteStatement(epoch, default, default, Phase.Generic), new Signature(new byte[] { 1 }));
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(Machines.Start).AddSeconds(height.Number);
+        var results = State.Execute(Block.Create(default, epoch, new View(height.Number), height, time, new ReplicaId(0), parent, [batch], []));
+        var first = results[0].GetEnumerator();
+        first.MoveNext();
+        return Envelope.DescribeAnswer(commands[0].Span, first.Current.Result.Span);
+    }
+}

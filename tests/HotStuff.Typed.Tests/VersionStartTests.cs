@@ -1,0 +1,188 @@
+using HotStuff.Configuration;
+using HotStuff.Crypto;
+
+namespace HotStuff.Typed.Tests;
+
+/// <summary>New indexes and migrations, which typed format 3 spreads over many blocks.</summary>
+public sealed class VersionStartTests
+{
+    [Fact]
+    public void A_block_indexes_a_limited_number_of_rows_and_the_old_version_runs_until_the_last()
+    {
+        var chain = Upgrading(new SlowClub(), rows: 35);
+
+        chain.Run(Envelope.Tick, Envelope.Tick, Envelope.Tick);
+
+        Assert.Equal(2 * 10, chain.IndexEntries.Count);
+        Assert.Equal(("Failed", "35"), (chain.Query(new FindMail("m34")), chain.Query(new SumFees())));
+        Assert.Contains("mail (building)", chain.State.Inspector.Machine.Tables()[0].Indexes);
+        Assert.Equal(["1", "1", "2"], Enumerable.Range(0, 3).Select(_ => chain.Send(new Enroll(0, 0))).ToList());
+        Assert.StartsWith("Refused DuplicateKey", chain.Send(new Enroll(99, 1, "m34")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Writes_during_the_build_give_the_index_that_one_block_would_build_also_from_every_snapshot(int seed)
+    {
+        var random = new Random(seed);
+        var (stepped, atOnce) = (Upgrading(new RunTwice(() => new SlowClub()), rows: 300), new ClubChain(new Club()));
+        atOnce.Send(new Enroll(0, 300));
+        for (var block = 0; block < 22; block++)
+        {
+            var id = random.Next(-20, 150);
+            object command = block % 3 == 0 ? new Expel(id) : new Enroll(id, 3, block == 20 ? new string('x', 1_100) : $"m{random.Next(300)}");
+            Assert.Equal(atOnce.Send(command), stepped.Send(command));
+        }
+
+        atOnce.Enter(version: 2);
+        Assert.Equal("2", atOnce.Send(new Enroll(0, 0)));
+        Assert.Contains("2", Enumerable.Range(0, 20).Select(_ => stepped.Send(new Enroll(0, 0))));
+        Assert.Equal(atOnce.IndexEntries, stepped.IndexEntries);
+        Assert.DoesNotContain(stepped.Machine.EntriesOf(), entry => entry.Key is [0, (byte)OwnEntry.Walk]);
+    }
+
+    [Fact]
+    public void A_client_that_adds_rows_faster_than_a_step_cannot_delay_the_version()
+    {
+        var chain = Upgrading(new SlowClub(), rows: 35);
+
+        Assert.Equal(["1", "1", "1", "2"], Enumerable.Range(1, 4).Select(block => chain.Send(new Enroll(100 * block, 50))).ToList());
+    }
+
+    [Fact]
+    public void No_request_or_timer_sees_a_half_migrated_table_and_each_row_is_migrated_once()
+    {
+        var chain = new ClubChain(new RunTwice(() => new MigratingClub()));
+        chain.Send(new Enroll(0, 35), key: 1);
+        chain.Send(new Enroll(50, 1, Seconds: 5));
+        chain.Enter(version: 2);
+        for (var block = 0; block < 3; block++)
+            chain.Run(Envelope.Tick);
+
+        Assert.Equal("Migrating", chain.Send(new Enroll(60, 1), key: 2));
+        Assert.Equal("Migrating", chain.Query(new SumFees()));
+        Assert.Equal("Migrating", chain.Query(new PageRequest(0, 0, long.MaxValue).Write()));
+        Assert.Equal("Migrating", chain.Run(ClubChain.QueryOf(new SumFees())));
+        Assert.Equal("1", chain.Send(new Enroll(0, 35), key: 1));
+        Assert.Equal("2", chain.Send(new Enroll(60, 1), key: 2));
+
+        Assert.Equal("3502", chain.Query(new SumFees()));
+        Assert.Null(Assert.Single(chain.Machine.ChangesOf(), change => change.StartsVersion).Rows);
+    }
+
+    [Fact]
+    public void Typed_format_2_begins_a_version_in_one_block()
+    {
+        var chain = Upgrading(new MigratingClub(), rows: 35, format: 2);
+
+        Assert.Equal("3500", chain.Run(ClubChain.QueryOf(new SumFees())));
+        Assert.Equal(35, chain.Machine.ChangesOf()[^1].Rows!.Count);
+    }
+
+    /// <summary>Version 0.3.0 computed the digests.</summary>
+    [Theory]
+    [InlineData(1, "4a934597e2f33795a109934a3fc8f31042f1d5747b64d71683abce3dab980a98")]
+    [InlineData(2, "400df242f94fd5a3dfa4d66d080363c5fefa8ce685efb6f574c36658871d79d2")]
+    public void Earlier_formats_keep_the_released_state_for_new_indexes_absent_lists_and_null_keys(int format, string digest)
+    {
+        var chain = Upgrading(new SlowClub(), rows: 35, format);
+
+        chain.Send(new RaiseFee(1));
+        chain.Send(new CountTags(1));
+        chain.Run(ClubChain.QueryOf(new FindMail(null)));
+
+        Assert.Equal(digest, Convert.ToHexStringLower(chain.State.Digest().ToArray()));
+    }
+
+    [Theory]
+    [InlineData(2, 2, null, 3)]
+    [InlineData(2, 2, 2, 2)]
+    [InlineData(2, 1, null, 2)]
+    [InlineData(1, 2, null, 1)]
+    [InlineData(1, 2, 3, 3)]
+    public void A_draft_of_a_new_version_moves_typed_format_2_to_3_or_warns(int format, int version, int? asked, int expected)
+    {
+        var current = FirstEpoch(format);
+
+        var next = NextEpoch.DraftWithObservers(current, observers: null, stateMachineVersion: version, typedFormat: asked).Configuration;
+
+        Assert.Equal(expected, next.Limits.TypedFormat);
+        Assert.Equal(
+            version == 2 && expected < 3,
+            EpochReview.Changes(current.Terms, next.Terms).Any(line => line.Contains("indexes in one block", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Typed_format_3_is_not_submitted_to_replicas_that_lack_it()
+    {
+        var current = FirstEpoch(format: 2);
+        var next = NextEpoch.Draft(current, stateMachineVersion: 2).Configuration;
+        string? ObjectionOf(string version) => new EpochReadiness(
+            new ChainStatus(current, [new() { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = version }]),
+            next).WhyItWouldStop;
+
+        Assert.StartsWith("the binary of r0 does not support typed format 3", ObjectionOf("0.2.0-alpha"), StringComparison.Ordinal);
+        Assert.Null(ObjectionOf("0.4.0"));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_rehearsal_reports_the_cost_or_failure_of_the_next_version_which_then_begins_on_disk()
+    {
+        await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new()
+        {
+            Chain = ChainOptions.Default,
+            TypedFormat = 2,
+            Replicas = 1,
+            Configure = (_, host) => host.Configuration["HotStuff:State:Store"] = "disk",
+        });
+        var club = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
+        await club.SendAsync(new Enroll(0, 35));
+        await cluster.KillAsync(0);
+        string Rehearse(Club next) => Rehearsal.Check(new Club(), next, cluster.GenesisFile, cluster.DataDirectoryOf(0));
+
+        Assert.Matches(@"\nversion 2 begins in 7 blocks of typed format 3: .* requests wait for 3 of the blocks$", Rehearse(new MigratingClub()));
+        Assert.Contains(
+            "the start of version 2: the new program fails: KeyNotFoundException",
+            Assert.Throws<TestKitException>(() => Rehearse(new BrokenClub())).Message,
+            StringComparison.Ordinal);
+
+        await cluster.StartAsync(0);
+        await cluster.BeginVersionAsync(2);
+        Assert.Equal((3500, 1), (await club.QueryAsync(new SumFees()), await club.QueryAsync(new FindMail("m34"))));
+    }
+
+    [Fact]
+    public void A_host_submits_ticks_until_the_version_has_begun()
+    {
+        var club = new MigratingClub();
+        var chain = Upgrading(club, rows: 35);
+
+        var ticks = 0;
+        for (; ticks < 100 && club.NeedsTick(DateTimeOffset.UnixEpoch, version: 2); ticks++)
+            chain.Run(Envelope.Tick);
+
+        Assert.Equal((7, "3500"), (ticks, chain.Query(new SumFees())));
+    }
+
+    private static EpochConfiguration FirstEpoch(int format) => EpochConfiguration.Of(
+        KeyGenerator.Create("club", 1, new() { Limits = ChainOptions.Default.Limits with { TypedFormat = format } }).Genesis);
+
+    private static ClubChain Upgrading(IStateMachine club, int rows, int format = 3)
+    {
+        var chain = new ClubChain(club, Math.Min(format, 2));
+        chain.Send(new Enroll(0, rows));
+        chain.Enter(version: 2, format);
+        return chain;
+    }
+
+    private sealed class BrokenClub : Club
+    {
+        protected override void Begin(int version)
+        {
+            if (version == 2)
+                Fellows[0] = Fellows[-1];
+        }
+    }
+}
