@@ -57,7 +57,7 @@ internal static class EpochWarnings
         if (next.StateMachineVersion > current.StateMachineVersion && !after.Format.BeginsVersionsInSteps)
             yield return "a typed service builds its new indexes in one block, which can exhaust its memory: --typed-format 3 avoids that";
         if (after.TypedFormat > before.TypedFormat)
-            yield return $"typed format {after.TypedFormat} cannot be undone, and older binaries cannot follow the chain, including clients";
+            yield return $"typed format {after.TypedFormat} cannot be undone, and older replicas and clients cannot follow the chain";
         if (after.MaxSessions < before.MaxSessions)
             yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
         if (after.KeptResultBytes < before.KeptResultBytes)
