@@ -115,7 +115,7 @@ internal sealed class AddressResolver(ClientOptions options, LinkPool links) : I
     private void ProbeHints(Search search)
     {
         var link = search.Link;
-        var listed = links.ListingsOf(link).SelectMany(node => new[] { options.Genesis.Moves.Apply(node).Address, node.Address });
+        var listed = links.ListingsOf(link.Replica).SelectMany(node => new[] { options.Genesis.Moves.Apply(node).Address, node.Address });
         foreach (var address in listed.Concat(search.Hints.Values).Where(address => address != link.Target.Address))
         {
             if (!_probes.Exists(probe => probe.Link == link && probe.Address == address))

@@ -103,9 +103,10 @@ internal sealed class LinkPool : IAsyncDisposable
         }
     }
 
-    /// <summary>The entries of a link's replica in the current and upcoming epochs.</summary>
-    public IEnumerable<Validator> ListingsOf(ReplicaLink link) =>
-        new[] { _current, _latest, Next }.Select(epoch => epoch?.Configuration.Find(link.Replica)).OfType<Validator>().Where(link.IsTo);
+    /// <summary>A replica's entries in the genesis file, and in the current and upcoming epochs.</summary>
+    public IEnumerable<Validator> ListingsOf(ReplicaId replica) =>
+        new[] { _current, _latest, Next }.Select(epoch => epoch?.Configuration.Find(replica))
+            .Append(_options.Genesis.Validators.ElementAtOrDefault(replica.Index)).OfType<Validator>();
 
     /// <summary>Enters a later epoch. Must not run concurrently with Send.</summary>
     public void Enter(EpochLinks next)

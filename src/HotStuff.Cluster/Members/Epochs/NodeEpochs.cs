@@ -178,7 +178,7 @@ internal sealed class NodeEpochs
     {
         var epochs = new NodeEpochs(settings, genesis, signer, store, known, next, latestVersion, runtime);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
-            throw SettingsReader.Refused("moved-to", ignored, "nothing, because an observer cannot announce a move: use hotstuff addresses");
+            throw SettingsReader.Refused("moved-to", ignored, "nothing, because observers cannot announce a move: use hotstuff addresses");
 
         return epochs;
     }
