@@ -7,7 +7,7 @@ namespace HotStuff.StateStore.Tests;
 /// <summary>The state of one replica without actors and threads. Its blocks, snapshots and disk outlive a stop.</summary>
 internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDisposable
 {
-    public static readonly ProtocolLimits Paged = new() { SnapshotBlocks = 16, PagedCheckpoints = true };
+    public static readonly ProtocolLimits Paged = Formats.Default.Limits with { SnapshotBlocks = 16 };
 
     private StoredState? _stored;
 
@@ -31,7 +31,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
     /// <summary>Whether a snapshot that is due is taken.</summary>
     public Func<bool> TakesSnapshot { get; set; } = () => true;
 
-    public static Block Child(Block parent, params IEnumerable<byte[]> commands) => Block.Create(
+    public static Block Child(Block parent, params IEnumerable<byte[]> commands) => Formats.Default.CreateBlock(
         Chains.Chain,
         Epoch.Genesis,
         new View(parent.View.Number + 1),
@@ -39,7 +39,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         new ReplicaId(0),
         new QuorumCertificate(new VoteStatement(Epoch.Genesis, parent.View, parent.Id, Phase.Generic), new Signature(new byte[] { 1 })),
         commands.Select(command => (ReadOnlyMemory<byte>)command).ToArray() is { Length: > 0 } all
-            ? [CommandSegment.Create(new ClientId((UInt128)parent.Height.Next.Number), 1, all)]
+            ? [Formats.Default.CreateSegment(new ClientId((UInt128)parent.Height.Next.Number), 1, all)]
             : []);
 
     public void Start(bool isOnDisk, IStateMachine? machine = null)

@@ -66,7 +66,7 @@ public sealed class StoredStateTests : IDisposable
     [Fact]
     public void A_state_in_memory_with_full_snapshots_writes_no_database()
     {
-        using var replica = new StateReplica(Rocks(), new ProtocolLimits { SnapshotBlocks = 16 });
+        using var replica = new StateReplica(Rocks(), StateReplica.Paged with { PagedCheckpoints = false });
         replica.Start(isOnDisk: false);
         replica.Commit(KeyValueCommand.Increment("n"u8, 1));
         replica.Checkpoint();
@@ -237,7 +237,8 @@ public sealed class StoredStateTests : IDisposable
         var (disk, reads) = (new WatchedDisk(new MemoryDisk()), 0);
         disk.Reads = _ => Interlocked.Increment(ref reads);
         using var store = new MemoryStore(Chains.Chain);
-        using var stored = new StoredState(new(new ReplicatedState(new KeyValueStore(), new()), Chains.Chain, store, disk, IsOnDisk: true));
+        using var stored = new StoredState(
+            new(new ReplicatedState(new KeyValueStore(), Formats.Default.Limits), Chains.Chain, store, disk, IsOnDisk: true));
         stored.Start(Height.Genesis);
         byte[][] commands =
         [
@@ -256,7 +257,8 @@ public sealed class StoredStateTests : IDisposable
         var (disk, reads) = (new WatchedDisk(new MemoryDisk()), 0);
         disk.Reads = _ => Interlocked.Increment(ref reads);
         using var store = new MemoryStore(Chains.Chain);
-        using var stored = new StoredState(new(new ReplicatedState(new KeyValueStore(), new()), Chains.Chain, store, disk, IsOnDisk: true));
+        using var stored = new StoredState(
+            new(new ReplicatedState(new KeyValueStore(), Formats.Default.Limits), Chains.Chain, store, disk, IsOnDisk: true));
         stored.Start(Height.Genesis);
         List<Block> blocks = [Chains.Genesis];
         for (var i = 0; i < 10; i++)

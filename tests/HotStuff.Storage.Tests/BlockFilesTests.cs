@@ -34,8 +34,10 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_block_of_more_batches_than_one_system_call_takes_survives_a_restart()
     {
-        CommandSegment[] batches = [.. Enumerable.Range(1, 3_000).Select(i => CommandSegment.Create(new ClientId(7), i, [new byte[9]]))];
-        var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), batches);
+        CommandSegment[] batches =
+            [.. Enumerable.Range(1, 3_000).Select(i => Formats.Default.CreateSegment(new ClientId(7), i, [new byte[9]]))];
+        var block = Formats.Default.CreateBlock(
+            Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), batches);
         using (var store = Open())
             store.Persist(RecordOf(block), block);
 
@@ -47,8 +49,9 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_chain_without_batch_digests_has_no_block_files()
     {
-        using var store = RocksDbStore.Open(_data, Chain, Limits, Durability.Fsync);
-        Vote(store, After(Genesis, 2, Large));
+        var formats = new Formats(Limits with { BatchDigests = false });
+        using var store = RocksDbStore.Open(_data, Chain, formats.Limits, Durability.Fsync);
+        Vote(store, After(Genesis, 2, Large, formats));
 
         Assert.Empty(Files);
     }
@@ -152,7 +155,7 @@ public sealed class BlockFilesTests : IDisposable
 
         using var database = RocksDatabase.Open(_data, Chain, replica: null, survivesPowerLoss: true);
         using var files = new BlockFiles(database);
-        Assert.Null(new BlockTable(database, files, Chain, LimitsWithFiles with { MaxCommandBytes = Large }).Find(old.Height, old.Id));
+        Assert.Null(new BlockTable(database, files, Chain, Limits with { MaxCommandBytes = Large }).Find(old.Height, old.Id));
     }
 
     private static void Vote(RocksDbStore store, Block[] blocks)
@@ -161,5 +164,5 @@ public sealed class BlockFilesTests : IDisposable
         store.Commit(blocks);
     }
 
-    private RocksDbStore Open(Durability durability = Durability.Fsync) => RocksDbStore.Open(_data, Chain, LimitsWithFiles, durability);
+    private RocksDbStore Open(Durability durability = Durability.Fsync) => RocksDbStore.Open(_data, Chain, Limits, durability);
 }

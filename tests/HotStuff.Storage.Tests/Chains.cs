@@ -9,10 +9,7 @@ internal static class Chains
 {
     public static readonly ChainId Chain = new(Digest.Of("a chain"u8));
     public static readonly ChainId OtherChain = new(Digest.Of("another chain"u8));
-    public static readonly ProtocolLimits Limits = new();
-
-    /// <summary>With these limits a store uses files for large blocks. The store does not check whether clients sign.</summary>
-    public static readonly ProtocolLimits LimitsWithFiles = new() { BatchDigests = true };
+    public static readonly ProtocolLimits Limits = Formats.Default.Limits;
     public static readonly Block Genesis = Block.Genesis(Chain);
 
     private static readonly Gen<Signature> Signatures = Gen.Byte.Array[0, 200].Select(bytes => new Signature(bytes));
@@ -58,19 +55,20 @@ internal static class Chains
         (epoch, vote, proposal, complaint, locked, highQc, highTc, floor) => new SafetyRecord(epoch, vote, proposal, complaint, locked, highQc, highTc, floor));
 
     /// <summary>A child of <paramref name="parent"/> in view <paramref name="view"/>, with one command of <paramref name="size"/> bytes if that is not 0.</summary>
-    public static Block Child(Block parent, long view, int size = 10)
+    public static Block Child(Block parent, long view, int size = 10, Formats? formats = null)
     {
+        formats ??= Formats.Default;
         var justify = new QuorumCertificate(new VoteStatement(Epoch.Genesis, parent.View, parent.Id, Phase.Generic), new Signature(new byte[] { 1, 2, 3 }));
-        CommandSegment[] segments = size == 0 ? [] : [CommandSegment.Create(new ClientId(7), view, [new byte[size]])];
-        return Block.Create(Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), justify, segments);
+        CommandSegment[] segments = size == 0 ? [] : [formats.CreateSegment(new ClientId(7), view, [new byte[size]])];
+        return formats.CreateBlock(Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), justify, segments);
     }
 
     /// <summary><paramref name="count"/> blocks, each the parent of the next, in consecutive views.</summary>
-    public static Block[] After(Block parent, int count, int size = 10)
+    public static Block[] After(Block parent, int count, int size = 10, Formats? formats = null)
     {
         var blocks = new Block[count];
         for (var i = 0; i < count; i++)
-            blocks[i] = parent = Child(parent, parent.View.Number + 1, size);
+            blocks[i] = parent = Child(parent, parent.View.Number + 1, size, formats);
         return blocks;
     }
 

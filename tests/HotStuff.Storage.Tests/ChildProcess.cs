@@ -63,22 +63,25 @@ internal sealed class ChildProcess : IDisposable
         _process.Dispose();
     }
 
+    /// <summary>Only chains with old formats write large blocks to the log instead of files.</summary>
+    public static Formats FormatsOf(string work) => work is "vote without files" or "write unsigned" ? Formats.Unsigned : Formats.Default;
+
     private static int Main(string[] arguments)
     {
         var usesFiles = arguments[0] == "vote with files";
-        var limits = usesFiles ? LimitsWithFiles : Limits;
-        using var store = RocksDbStore.Open(arguments[1], Chain, limits, Enum.Parse<Durability>(arguments[2]));
+        var formats = FormatsOf(arguments[0]);
+        using var store = RocksDbStore.Open(arguments[1], Chain, formats.Limits, Enum.Parse<Durability>(arguments[2]));
         Console.WriteLine("open");
         switch (arguments[0])
         {
             case "hold":
                 Console.In.ReadLine();
                 return 0;
-            case "write":
-                Write(store);
+            case "write" or "write unsigned":
+                Write(store, formats);
                 return 0;
-            case "vote" or "vote with files":
-                Vote(store, new Random(int.Parse(arguments[3], CultureInfo.InvariantCulture)), prunes: usesFiles);
+            case "vote without files" or "vote with files":
+                Vote(store, formats, new Random(int.Parse(arguments[3], CultureInfo.InvariantCulture)), prunes: usesFiles);
                 return 0;
             case "forget":
                 Forget(store);
@@ -95,13 +98,13 @@ internal sealed class ChildProcess : IDisposable
     }
 
     // Prints the height of each block when it is persisted, and commits its parent.
-    private static void Write(RocksDbStore store)
+    private static void Write(RocksDbStore store, Formats formats)
     {
         var block = Genesis;
         while (true)
         {
             var parent = block;
-            block = Child(parent, parent.View.Number + 1, size: 500);
+            block = Child(parent, parent.View.Number + 1, size: 500, formats);
             store.Persist(RecordOf(block), block);
             if (parent != Genesis)
                 store.Commit([parent]);
@@ -110,7 +113,7 @@ internal sealed class ChildProcess : IDisposable
     }
 
     // Prints the view of the stored vote, and of each vote that it persists. Uses standard error, which need not be read.
-    private static void Vote(RocksDbStore store, Random random, bool prunes)
+    private static void Vote(RocksDbStore store, Formats formats, Random random, bool prunes)
     {
         int[] sizes = [0, 0, 10, 500, 3_000, 30_000, 70_000, 300_000];
         var block = store.LoadRecord()?.LastVote is { } vote ? store.Find(vote.Statement.Block)! : Genesis;
@@ -118,7 +121,7 @@ internal sealed class ChildProcess : IDisposable
         for (var rest = random.Next(40); rest > 0; rest--)
         {
             var parent = block;
-            block = Child(parent, parent.View.Number + 1, sizes[random.Next(sizes.Length)]);
+            block = Child(parent, parent.View.Number + 1, sizes[random.Next(sizes.Length)], formats);
             store.Persist(RecordOf(block), block);
             Console.Error.WriteLine($"voted {block.View.Number}");
             if (random.Next(3) > 0)

@@ -22,7 +22,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
     [StraceFact]
     [Trait("Run", "long")]
     public void A_store_opens_with_the_last_synced_vote_whatever_a_power_loss_leaves() =>
-        LoseAgainAndAgain("vote", seed: 2, starts: 9, losses: 15);
+        LoseAgainAndAgain("vote without files", seed: 2, starts: 9, losses: 15);
 
     [StraceFact]
     [Trait("Run", "long")]
@@ -56,7 +56,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
                 calls[i].Change?.Invoke(disk);
                 voted = VoteIn(calls[i].Said) ?? voted;
                 if (moments.Contains(i))
-                    OpenAfterLoss(disk, random, voted, $"seed {seed}, start {start}, call {i}");
+                    OpenAfterLoss(disk, ChildProcess.FormatsOf(work), random, voted, $"seed {seed}, start {start}, call {i}");
                 if (i != last)
                     continue;
                 disk.Leave(Path.Combine(_directory, $"data-{start + 1}"), random);
@@ -77,14 +77,14 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
     private static long? VoteIn(string? line) =>
         line?.StartsWith("voted ", StringComparison.Ordinal) == true ? long.Parse(line["voted ".Length..]) : null;
 
-    private void OpenAfterLoss(WrittenDisk disk, Random random, long voted, string when)
+    private void OpenAfterLoss(WrittenDisk disk, Formats formats, Random random, long voted, string when)
     {
         var left = Path.Combine(_directory, "left");
         var loss = random.Next();
         disk.Leave(left, new Random(loss));
         try
         {
-            using (var store = RocksDbStore.Open(left, Chain, Limits, Durability.Fsync))
+            using (var store = RocksDbStore.Open(left, Chain, formats.Limits, Durability.Fsync))
             {
                 var vote = store.LoadRecord()?.LastVote;
                 // The next vote may have been on the disk before the process knew it.

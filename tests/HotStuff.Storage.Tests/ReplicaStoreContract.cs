@@ -30,6 +30,15 @@ public abstract partial class ReplicaStoreContract : IDisposable
     {
     }
 
+    /// <summary>A test of old formats sets this before it opens the store.</summary>
+    private protected Formats Formats { get; set; } = Formats.Default;
+
+    private protected ProtocolLimits Limits => Formats.Limits;
+
+    private protected Block Child(Block parent, long view, int size = 10) => Chains.Child(parent, view, size, Formats);
+
+    private protected Block[] After(Block parent, int count, int size = 10) => Chains.After(parent, count, size, Formats);
+
     [Fact]
     public void A_new_store_has_no_record_and_only_the_genesis_block()
     {

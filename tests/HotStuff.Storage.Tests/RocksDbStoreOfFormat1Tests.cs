@@ -6,8 +6,11 @@ namespace HotStuff.Storage.Tests;
 /// A store of format 1, as created by a binary of data format 1, in which RocksDB syncs its own log on each durable write.
 /// </summary>
 [Trait("Run", "long")]
-public sealed class RocksDbStoreOfFormat1Tests() : RocksDbStoreTests(Durability.Fsync)
+public sealed class RocksDbStoreOfFormat1Tests : RocksDbStoreTests
 {
+    public RocksDbStoreOfFormat1Tests()
+        : base(Durability.Fsync) => Formats = Formats.Unsigned;
+
     private protected override IReplicaStore Open()
     {
         if (!Directory.Exists(Data))

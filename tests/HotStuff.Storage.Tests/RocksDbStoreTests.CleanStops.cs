@@ -28,7 +28,7 @@ public abstract partial class RocksDbStoreTests
     public async Task A_process_that_is_killed_leaves_no_clean_stop_even_if_it_wrote_nothing()
     {
         StopCleanly();
-        using (var child = ChildProcess.Start("write", Data, durability))
+        using (var child = StartWriter())
         {
             Assert.Equal("open", await child.ReadLineAsync());
             child.Kill();

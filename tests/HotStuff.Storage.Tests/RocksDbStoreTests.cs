@@ -255,7 +255,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     {
         StopCleanly();
         var said = 0L;
-        using (var child = ChildProcess.Start("write", Data, durability))
+        using (var child = StartWriter())
         {
             Assert.Equal("open", await child.ReadLineAsync());
             while (said < 40)
@@ -284,6 +284,8 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Assert.Throws<ObjectDisposedException>(() => store.Put(After(Genesis, 1)));
         Assert.Throws<ObjectDisposedException>(() => store.Find(default));
     }
+
+    private ChildProcess StartWriter() => ChildProcess.Start(Limits.SignedCommands ? "write" : "write unsigned", Data, durability);
 
     /// <summary>Creates a store as a binary of data format 1 does.</summary>
     private protected void CreateOfFormat1()

@@ -16,6 +16,8 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     // More than the file of the latest write batches holds, so that the file wraps around.
     private const int Many = 1_300;
 
+    private static readonly Formats WithoutBlockFiles = new(Formats.Default.Limits with { BatchDigests = false });
+
     private string Log => Path.GetFileName(LogFile());
 
     [Fact]
@@ -61,6 +63,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Fact]
     public void A_store_of_format_1_is_opened_and_stays_in_format_1()
     {
+        Formats = Formats.Unsigned;
         CreateOfFormat1();
         Store.Persist(RecordOf(Genesis));
         Close();
@@ -72,6 +75,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Fact]
     public void A_store_of_format_1_is_upgraded_to_format_2_when_an_epoch_has_ended()
     {
+        Formats = Formats.Unsigned;
         CreateOfFormat1();
         var change = EpochChange.Create(Epoch.Genesis.Next, new byte[] { 1 });
         var end = new EndCertificate(EndStatement.Of(Chain, Child(Genesis, 1), change), new Signature(new byte[] { 2 }));
@@ -105,8 +109,9 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Large_blocks_are_synced_with_the_log_whose_damage_is_refused(bool isCut)
+    public void Without_block_files_large_blocks_are_synced_with_the_log_whose_damage_is_refused(bool isCut)
     {
+        Formats = WithoutBlockFiles;
         foreach (var block in After(Genesis, 20, size: 100_000))
             Store.Persist(RecordOf(block), block);
         var copy = CopyData("damaged");
@@ -120,8 +125,9 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [InlineData(0.3, false)]
     [InlineData(0.3, true)]
     [InlineData(0.99, false)]
-    public void A_torn_write_of_a_large_block_keeps_the_previous_record(double written, bool nextStartWasInterrupted)
+    public void Without_block_files_a_torn_write_of_a_large_block_keeps_the_previous_record(double written, bool nextStartWasInterrupted)
     {
+        Formats = WithoutBlockFiles;
         var blocks = After(Genesis, 6, size: 300_000);
         foreach (var block in blocks[..^1])
             Store.Persist(RecordOf(block), block);
@@ -161,8 +167,9 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
 
     [Fact]
     [Trait("Run", "long")]
-    public void Alternating_small_and_large_blocks_are_all_there_after_a_power_loss()
+    public void Without_block_files_alternating_small_and_large_blocks_are_all_there_after_a_power_loss()
     {
+        Formats = WithoutBlockFiles;
         var parent = Genesis;
         var blocks = new List<Block>();
         var flushed = LengthWhenOpened();
