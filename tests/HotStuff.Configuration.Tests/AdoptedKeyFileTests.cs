@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using HotStuff.Consensus;
 
 namespace HotStuff.Configuration.Tests;
@@ -27,11 +28,9 @@ public sealed class AdoptedKeyFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_old_key_file_is_renamed_after_its_last_epoch_and_the_new_one_inherits_its_mode()
+    public void The_old_key_file_is_renamed_after_its_last_epoch()
     {
         var old = File.ReadAllBytes(KeyFile);
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(KeyFile, UnixFileMode.UserRead);
 
         Assert.NotNull(Find(_renewed, last: 0));
 
@@ -39,8 +38,17 @@ public sealed class AdoptedKeyFileTests : IDisposable
         Assert.Equal(old, File.ReadAllBytes(Retired));
         Assert.Equal([KeyFile, Retired], Directory.GetFiles(_directory.File("")).Order(StringComparer.Ordinal));
         Assert.Equal(($"{KeyFile} has the new keys now, and {Retired} the old ones", false), Assert.Single(_log));
-        if (!OperatingSystem.IsWindows())
-            Assert.Equal((UnixFileMode.UserRead, UnixFileMode.UserRead), (File.GetUnixFileMode(KeyFile), File.GetUnixFileMode(Retired)));
+    }
+
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public void The_new_key_file_and_the_retired_one_inherit_the_mode_of_the_old_one()
+    {
+        File.SetUnixFileMode(KeyFile, UnixFileMode.UserRead);
+
+        Assert.NotNull(Find(_renewed, last: 0));
+
+        Assert.Equal((UnixFileMode.UserRead, UnixFileMode.UserRead), (File.GetUnixFileMode(KeyFile), File.GetUnixFileMode(Retired)));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -51,14 +52,21 @@ public sealed class DistributedKeygenTests : IDisposable
         Assert.Equal((true, true, blockCommands), (limits.SignedCommands, limits.BatchDigests, limits.MaxBlockCommands));
     }
 
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Only_its_owner_may_read_the_secrets_of_a_waiting_round()
+    {
+        (await RunAsync(1, "--replicas", "2")).Succeeded();
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Out(1, "replica-1.ceremony")));
+    }
+
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_waiting_round_names_the_missing_operators_keeps_its_secrets_private_and_can_be_repeated()
+    public async Task A_waiting_round_names_the_missing_operators_and_can_be_repeated()
     {
         Assert.EndsWith("waiting for roster of r0; run the same command again when the files are there\n", (await RunAsync(1, "--replicas", "2")).Succeeded(), StringComparison.Ordinal);
         var state = Out(1, "replica-1.ceremony");
-        if (!OperatingSystem.IsWindows())
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(state));
         var roster = Path.Combine(Exchange, "0-roster.replica-1.json");
         var published = await File.ReadAllTextAsync(roster);
         File.Delete(roster);

@@ -277,14 +277,22 @@ public sealed class SignerServerTests : IDisposable
         Assert.Contains($"turned a caller away that does not have the token in {token} (1 so far)", _log);
     }
 
+    [PlatformFact(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public void Only_its_owner_may_read_the_token_of_a_local_port()
+    {
+        var address = FreePort();
+        _server = Serve(address);
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_directory.File($"signer-{address.Port}.token")));
+    }
+
     [Fact]
     public async Task On_a_local_port_the_signer_requires_the_token_next_to_its_key()
     {
         var address = FreePort();
         _server = Serve(address);
         var token = _directory.File($"signer-{address.Port}.token");
-        if (!OperatingSystem.IsWindows())
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(token));
 
         var refused = await Assert.ThrowsAsync<SignerUnavailableException>(() => AccessTo(address).ConnectAsync(default));
         Assert.Equal($"the signer at {address} requires a token, but this node has none (hotstuff.signer.token-file)", refused.Message);
