@@ -1,6 +1,7 @@
 using System.Buffers;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
@@ -44,7 +45,7 @@ public sealed class InMemoryClientTests
     [Fact]
     public async Task A_command_that_is_too_long_is_refused_and_not_executed()
     {
-        await using var client = new InMemoryClient(new KeyValueStore(), new ProtocolLimits { MaxCommandBytes = 10 });
+        await using var client = new InMemoryClient(new KeyValueStore(), ChainOptions.Default.Limits with { MaxCommandBytes = 10 });
         var sink = new Sink();
         ReadOnlyMemory<byte>[] commands = [new byte[1], new byte[11]];
 

@@ -1,10 +1,11 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Sync.Tests;
 
 public sealed class ServedCheckpointsTests
 {
-    private static readonly ProtocolLimits Limits = new() { SnapshotBytes = 1024 * 1024 };
+    private static readonly ProtocolLimits Limits = ChainOptions.Default.Limits with { SnapshotBytes = 1024 * 1024 };
 
     private static readonly Height Checkpoint = new(100);
 

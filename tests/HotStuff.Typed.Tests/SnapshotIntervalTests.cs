@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Typed.Tests;
 
@@ -11,12 +12,12 @@ public sealed class SnapshotIntervalTests
     [InlineData(false, 2, 4_000, false)]
     public void Only_a_typed_command_of_format_2_counts_128_bytes_more(bool isTyped, int format, int commands, bool isDue)
     {
-        var limits = new ProtocolLimits { SnapshotBytes = 64 * 1024, TypedFormat = format };
+        var limits = Formats.Default.Limits with { SnapshotBytes = 64 * 1024, TypedFormat = format };
         var state = new ReplicatedState(isTyped ? new Old.Shop() : new KeyValueStore(), limits);
-        var batch = CommandSegment.Create(new ClientId(1), 1, Enumerable.Repeat<ReadOnlyMemory<byte>>(Envelope.Tick, commands).ToArray());
+        var batch = Formats.Default.CreateSegment(new ClientId(1), 1, Enumerable.Repeat<ReadOnlyMemory<byte>>(Envelope.Tick, commands).ToArray());
         var parent = new QuorumCertificate(new VoteStatement(Epoch.Genesis, default, default, Phase.Generic), new Signature(new byte[] { 1 }));
 
-        state.Execute(Block.Create(default, Epoch.Genesis, new View(1), Height.Genesis.Next, new ReplicaId(0), parent, [batch]));
+        state.Execute(Formats.Default.CreateBlock(default, Epoch.Genesis, new View(1), Height.Genesis.Next, new ReplicaId(0), parent, [batch]));
 
         Assert.Equal(isDue, state.IsSnapshotDue);
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -21,7 +22,7 @@ public sealed class AddressShareTests
     public AddressShareTests()
     {
         _scheduler = new BatchScheduler(replicas: 1, _time, _ordered.Add);
-        _scheduler.Addresses.Limits = new ProtocolLimits { MaxBlockCommands = BlockCommands };
+        _scheduler.Addresses.Limits = ChainOptions.Default.Limits with { MaxBlockCommands = BlockCommands };
     }
 
     [Fact]
@@ -54,7 +55,7 @@ public sealed class AddressShareTests
     [Fact]
     public void A_flood_of_tiny_batches_is_limited_by_its_signatures()
     {
-        _scheduler.Addresses.Limits = new ProtocolLimits();
+        _scheduler.Addresses.Limits = ChainOptions.Default.Limits;
         Submit(Honest);
         var flood = Enumerable.Range(0, 1_000).Select(_ => Submit(Hostile)).ToList();
         Assert.Equal(1 + 16, _ordered.Count);
@@ -66,7 +67,7 @@ public sealed class AddressShareTests
     [Fact]
     public void Tiny_batches_that_wait_for_a_wide_network_make_room_for_more()
     {
-        _scheduler.Addresses.Limits = new ProtocolLimits();
+        _scheduler.Addresses.Limits = ChainOptions.Default.Limits;
         Submit(Hostile);
         var batches = Enumerable.Range(0, 500).Select(_ => Submit(Honest)).ToList();
 
@@ -102,7 +103,7 @@ public sealed class AddressShareTests
     [InlineData(true)]
     public void One_address_has_at_most_1024_batches_in_consensus_even_at_the_only_gateway_in_use(bool hasNeighbour)
     {
-        _scheduler.Addresses.Limits = new ProtocolLimits();
+        _scheduler.Addresses.Limits = ChainOptions.Default.Limits;
         _scheduler.Addresses.Executed(here: 1_000_000, inAll: 1_000_000);
         if (hasNeighbour)
             Submit(Honest);

@@ -10,7 +10,6 @@ public sealed class RecoveryTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
     private static readonly ProtocolLimits FewBlocks = TestNodes.Limits with { SnapshotBlocks = 16 };
-    private static readonly ProtocolLimits FullSnapshots = FewBlocks with { PagedCheckpoints = false };
 
     [Theory]
     [InlineData(true)]
@@ -43,11 +42,12 @@ public sealed class RecoveryTests
     [Fact]
     public async Task A_node_whose_snapshots_are_damaged_has_its_state_from_the_others_and_keeps_its_record()
     {
-        // With incremental snapshots the replica would resume from its state database, and fetch nothing.
-        await using var nodes = await StartAsync(durable: true, FullSnapshots);
+        await using var nodes = await StartAsync(durable: true);
         await using var client = await nodes.ConnectAsync();
         var next = await CountUntilAsync(client, 1, nodes, status => status.Oldest > new Height(20), of: [0, 1, 2, 3]);
         await nodes.Nodes[2].StopAsync();
+        // With its state database the replica would resume, and read no snapshot.
+        Directory.Delete(Path.Combine(nodes.Directory, "r2", "state", "live"), recursive: true);
         foreach (var file in Directory.GetFiles(Path.Combine(nodes.Directory, "r2", "snapshots"), "*.data"))
         {
             await using var damaged = File.OpenWrite(file);
@@ -79,10 +79,10 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task A_node_starts_from_its_snapshot_and_keeps_a_bounded_number_of_blocks()
+    public async Task A_node_starts_from_its_full_snapshot_and_keeps_a_bounded_number_of_blocks()
     {
         // An incremental snapshot takes longer than these short intervals, so pruning would lag by more than the bound.
-        await using var nodes = new TestNodes(1, FullSnapshots);
+        await using var nodes = new TestNodes(1, FewBlocks with { PagedCheckpoints = false });
         await nodes.StartAsync(0, durable: true);
         int next;
         await using (var client = await nodes.ConnectAsync())
@@ -100,9 +100,9 @@ public sealed class RecoveryTests
         static bool IsPruned(NodeStatus status) => status.Committed.Number - status.Oldest.Number <= 3 * FewBlocks.SnapshotBlocks;
     }
 
-    private static async Task<TestNodes> StartAsync(bool durable, ProtocolLimits? limits = null)
+    private static async Task<TestNodes> StartAsync(bool durable)
     {
-        var nodes = new TestNodes(4, limits ?? FewBlocks);
+        var nodes = new TestNodes(4, FewBlocks);
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, Settings, durable: durable);
         return nodes;

@@ -1,9 +1,10 @@
-using System.Collections.Immutable;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -73,13 +74,13 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     public async Task The_largest_block_fits_a_frame()
     {
         var (a, b) = (Start(0), Start(1));
-        var command = new byte[Samples.Limits.MaxBlockBytes - CommandSegment.HeaderSize - 2];
+        var command = new byte[Samples.Limits.MaxBlockBytes - Samples.Limits.SegmentOverhead - 2];
         var longest = new Signature(new byte[Signature.MaxSize]);
-        var segment = CommandSegment.Create(new ClientId(1), 1, [command]);
+        var segment = Formats.Default.CreateSegment(new ClientId(1), 1, [command]);
         var justify = Samples.Qc with { Signature = longest };
         var suspensions = Enumerable.Repeat(new Suspension(new ReplicaId(1), new View(99), 2), byte.MaxValue).ToImmutableArray();
-        var block = Block.Create(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), justify, [segment], suspensions);
-        Assert.Equal(Samples.Limits.MaxBlockBytes + Block.MaxOverhead, block.Encoded.Length);
+        var block = Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), justify, [segment], suspensions);
+        Assert.Equal(Samples.Limits.MaxBlockBytes + Block.MaxOverheadOf(Samples.Limits), block.Encoded.Length);
         var frame = WireEncoder.Encode(new Proposal(block, Samples.Tc with { Signature = longest }, longest));
         a.Send(b, frame);
         Assert.Equal(frame.Bytes, (await b.Receive()).Bytes.ToArray());

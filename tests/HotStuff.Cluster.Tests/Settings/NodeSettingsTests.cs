@@ -1,6 +1,7 @@
 using System.Collections;
 using Akka.Configuration;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
@@ -41,7 +42,8 @@ public sealed class NodeSettingsTests : IDisposable
         Assert.Null(settings.Consensus.Host);
         Assert.True(settings.Ops.Enabled);
         Assert.Empty(settings.Ops.Seeds);
-        Assert.Equal(new ReplicaOptions { Pacemaker = pacemaker }, settings.ReplicaOptions(new ProtocolLimits()));
+        var limits = ChainOptions.Default.Limits;
+        Assert.Equal(new ReplicaOptions { Limits = limits, Pacemaker = pacemaker }, settings.ReplicaOptions(limits));
     }
 
     [Fact]

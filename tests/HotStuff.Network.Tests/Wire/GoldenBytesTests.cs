@@ -1,4 +1,5 @@
 using HotStuff.Cluster;
+using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Network.Tests;
 
@@ -104,14 +105,17 @@ public sealed class GoldenBytesTests
     [MemberData(nameof(Golden))]
     public void The_encoding_of_each_manifest_is_stable(string manifest, string hex)
     {
-        var frame = Samples.Frames.Single(frame => frame.Manifest == manifest);
+        var frame = Samples.FramesWith(Samples.UnsignedBlock).Single(frame => frame.Manifest == manifest);
         Assert.Equal(hex, Convert.ToHexStringLower(frame.Bytes));
     }
 
     [Theory]
     [MemberData(nameof(Golden))]
-    public void The_golden_bytes_are_read(string manifest, string hex) =>
-        Assert.Null(Samples.RefusalOf(manifest, Convert.FromHexString(hex)));
+    public void The_golden_bytes_are_read(string manifest, string hex)
+    {
+        var decoder = new WireDecoder(Samples.Committee, Formats.Unsigned.Limits);
+        Assert.True(decoder.TryDecode(new InboundFrame(manifest, Convert.FromHexString(hex)), out _, out var refusal), $"{refusal}");
+    }
 
     [Fact]
     public void Every_manifest_has_golden_bytes() =>

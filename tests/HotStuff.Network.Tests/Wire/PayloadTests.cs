@@ -9,8 +9,8 @@ namespace HotStuff.Network.Tests;
 /// <summary>Assembled blocks, payload digests and disseminated batches.</summary>
 public sealed class PayloadTests
 {
-    private static readonly ProtocolLimits Released = Samples.Limits with { SignedCommands = true };
-    private static readonly ProtocolLimits Limits = Released with { BatchDigests = true };
+    private static readonly ProtocolLimits Released = Samples.Limits with { BatchDigests = false };
+    private static readonly ProtocolLimits Limits = Samples.Limits;
     private static readonly CommandSegment[] Batches = [Signed(1, 500), Signed(3, 20)];
 
     [Fact]
@@ -74,7 +74,8 @@ public sealed class PayloadTests
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxBlockCommands = 3 }, block.Head, Batches));
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxBlockBytes = 1024 }, block.Head, Batches));
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxCommandBytes = 499 }, block.Head, Batches));
-        Assert.Null(Block.TryAssemble(Samples.Chain, Limits, BlockOf([Samples.Segment]).Head, [Samples.Segment]));
+        var unsigned = Samples.UnsignedBlock.Segments[0];
+        Assert.Null(Block.TryAssemble(Samples.Chain, Limits, BlockOf([unsigned]).Head, [unsigned]));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Network.Tests;
 
@@ -8,7 +9,9 @@ namespace HotStuff.Network.Tests;
 internal static class Samples
 {
     public static readonly ChainId Chain = new(Digest.Of("samples"u8));
-    public static readonly ProtocolLimits Limits = new() { MaxBlockCommands = 100, MaxBlockBytes = 4096, MaxCommandBytes = 512 };
+    public static readonly ProtocolLimits Limits =
+        Formats.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 4096, MaxCommandBytes = 512 };
+
     public static readonly Committee Committee = new(Chain, Epoch.Genesis, 4);
     public static readonly WireDecoder Decoder = new(Committee, Limits);
 
@@ -18,11 +21,11 @@ internal static class Samples
     public static readonly TimeoutCertificate Tc = new(ComplaintStatement, Bytes(4, 5));
     public static readonly Vote Vote = new(VoteStatement, new SignatureShare(new ReplicaId(2), Bytes(6)));
 
-    public static readonly CommandSegment Segment =
-        CommandSegment.Create(new ClientId(0x0102030405060708), 9, [new byte[] { 10, 11 }, new byte[] { 12 }]);
+    public static readonly Block Block = BlockIn(Formats.Default);
+    public static readonly CommandSegment Segment = Block.Segments[0];
 
-    public static readonly Block Block = Block.Create(
-        Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), Qc, [Segment]);
+    /// <summary>The block of the golden bytes, in the oldest formats. Messages that only name a block name this one.</summary>
+    public static readonly Block UnsignedBlock = BlockIn(Formats.Unsigned);
 
     public static readonly Hello Hello = new(new ReplicaId(1), new ReplicaId(3), 0x11, 0x22, Hello.CurrentVersion, Bytes(15, 16));
     public static readonly LinkProof LinkProof = new(new ReplicaId(1), new ReplicaId(3), 0x22, 0x33, 0x11, Bytes(7, 8, 9));
@@ -51,7 +54,7 @@ internal static class Samples
         Tc);
 
     public static readonly CheckpointCertificate Checkpoint = new(
-        new CheckpointStatement(Epoch.Genesis, new Height(20), Block.Id, Digest.Of("snapshot"u8)), Bytes(19));
+        new CheckpointStatement(Epoch.Genesis, new Height(20), UnsignedBlock.Id, Digest.Of("snapshot"u8)), Bytes(19));
 
     public static readonly RangeRequest RangeRequest = new(0x45, new ReplicaId(3), 78, new Height(3), 64, 1000);
 
@@ -66,30 +69,32 @@ internal static class Samples
 
     public static readonly SnapshotResponse SnapshotResponse = new(0x59, new ReplicaId(0), 79, new byte[] { 21, 22 }, 40);
 
-    public static readonly BlockRequest BlockRequest = new(0x44, new ReplicaId(3), 77, Block.Id, new Height(2), 1000);
+    public static readonly BlockRequest BlockRequest = new(0x44, new ReplicaId(3), 77, UnsignedBlock.Id, new Height(2), 1000);
     public static readonly BlockResponse BlockResponse = new(0x55, new ReplicaId(0), 77, [new Unverified<Block>(Block)], More: true, new Unverified<CheckpointCertificate>(Checkpoint));
     public static readonly PassOn PassOn = new(0x66, new ReplicaId(2), [Segment, Segment]);
 
     public static readonly ViewStatus Status = new(
         new View(7),
-        new SignedStatus(new ReplicaId(3), new VotedBlock(new View(5), Block.Id, new ReplicaId(1), Bytes(23)), Bytes(24)),
+        new SignedStatus(new ReplicaId(3), new VotedBlock(new View(5), UnsignedBlock.Id, new ReplicaId(1), Bytes(23)), Bytes(24)),
         Tc,
         new SignedComplaint(ComplaintStatement, new SignatureShare(new ReplicaId(3), Bytes(25))));
 
     /// <summary>One frame of each kind.</summary>
-    public static readonly ImmutableArray<OutboundFrame> Frames =
+    public static readonly ImmutableArray<OutboundFrame> Frames = FramesWith(Block);
+
+    public static ImmutableArray<OutboundFrame> FramesWith(Block block) =>
     [
-        WireEncoder.Encode(new Proposal(Block, Tc, Bytes(13))),
+        WireEncoder.Encode(new Proposal(block, Tc, Bytes(13))),
         WireEncoder.Encode(Vote, 0x77),
         WireEncoder.Encode(new Complaint(ComplaintStatement, new SignatureShare(new ReplicaId(3), Bytes(14)), Qc, Tc, Vote), 0x88),
-        WireEncoder.Encode(new ForwardedProposal(new ReplicaId(2), new Proposal(Block, Tc, Bytes(13))), 0x89),
+        WireEncoder.Encode(new ForwardedProposal(new ReplicaId(2), new Proposal(block, Tc, Bytes(13))), 0x89),
         WireEncoder.Encode(Status, 0x8a),
         WireEncoder.Encode(new NextView(new ReplicaId(1), Qc, Tc)),
-        .. WireEncoder.Encode(PassOn, Limits),
+        .. WireEncoder.Encode(PassOn with { Segments = [.. block.Segments, .. block.Segments] }, Limits),
         WireEncoder.Encode(BlockRequest),
-        WireEncoder.Encode(BlockResponse),
+        WireEncoder.Encode(BlockResponse with { Blocks = [new Unverified<Block>(block)] }),
         WireEncoder.Encode(RangeRequest),
-        WireEncoder.Encode(RangeResponse),
+        WireEncoder.Encode(RangeResponse with { Blocks = [new Unverified<Block>(block)] }),
         WireEncoder.Encode(CheckpointShare, 0xcc),
         WireEncoder.Encode(CheckpointNotice),
         WireEncoder.Encode(SnapshotRequest),
@@ -135,4 +140,10 @@ internal static class Samples
         LinkProof proof => WireEncoder.Encode(proof),
         _ => throw new ArgumentException($"{message} is new here", nameof(message)),
     };
+
+    private static Block BlockIn(Formats formats)
+    {
+        var segment = formats.CreateSegment(new ClientId(0x0102030405060708), 9, [new byte[] { 10, 11 }, new byte[] { 12 }]);
+        return formats.CreateBlock(Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), Qc, [segment]);
+    }
 }

@@ -3,6 +3,7 @@ using CsCheck;
 using Google.Protobuf;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Network.Tests;
 
@@ -28,11 +29,11 @@ public sealed class WireTests
         Gen.ULong,
         Gen.Long[1, 1_000_000],
         Gen.Byte.Array[0, 20].Array[1, 5],
-        (client, first, commands) => CommandSegment.Create(new ClientId(client), first, [.. commands.Select(c => new ReadOnlyMemory<byte>(c))]));
+        (client, first, commands) => Formats.Default.CreateSegment(new ClientId(client), first, [.. commands.Select(c => new ReadOnlyMemory<byte>(c))]));
 
     private static readonly Gen<Block> Blocks = Gen.Select(
         Views, Replicas, Qcs, Segments.Array[0, 4],
-        (view, proposer, justify, segments) => Block.Create(Samples.Chain, Epoch.Genesis, view, new Height(3), proposer, justify, segments));
+        (view, proposer, justify, segments) => Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, view, new Height(3), proposer, justify, segments));
 
     private static readonly Gen<ConsensusMessage> Messages = Gen.OneOf(
         Gen.Select(Blocks, Tcs, Signatures, (block, tc, signature) => (ConsensusMessage)new Proposal(block, tc, signature)),
@@ -158,7 +159,7 @@ public sealed class WireTests
         Assert.Equal(Refusal.UnknownReplica, RefusalOf(WireEncoder.Encode(new Hello(stranger, new ReplicaId(0), 0x11, 0x22, Hello.CurrentVersion, Signature.None))));
         Assert.Equal(Refusal.UnknownReplica, RefusalOf(WireEncoder.Encode(Samples.LinkProof with { To = stranger })));
         Assert.Equal(Refusal.UnknownReplica, RefusalOf(WireEncoder.Encode(new BlockRequest(0x44, stranger, 77, Samples.Block.Id, new Height(2), 1000))));
-        var block = Block.Create(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), stranger, Samples.Qc, []);
+        var block = Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), stranger, Samples.Qc, []);
         Assert.Equal(Refusal.UnknownReplica, RefusalOf(WireEncoder.Encode(new Proposal(block, null, Samples.Bytes(1)))));
     }
 
@@ -189,7 +190,7 @@ public sealed class WireTests
     [Fact]
     public void A_block_of_negative_height_is_refused()
     {
-        var block = Block.Create(Samples.Chain, Epoch.Genesis, new View(8), new Height(-1), new ReplicaId(0), Samples.Qc, []);
+        var block = Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, new View(8), new Height(-1), new ReplicaId(0), Samples.Qc, []);
         Assert.Equal(Refusal.Malformed, RefusalOf(WireEncoder.Encode(new Proposal(block, null, Samples.Bytes(1)))));
     }
 
@@ -197,7 +198,7 @@ public sealed class WireTests
     public void Commands_to_pass_on_are_cut_into_frames_that_a_peer_accepts()
     {
         var commands = Enumerable.Repeat(new ReadOnlyMemory<byte>(new byte[50]), 10).ToList();
-        var segments = Enumerable.Range(0, 30).Select(i => CommandSegment.Create(new ClientId(1), 1 + (10 * i), commands));
+        var segments = Enumerable.Range(0, 30).Select(i => Formats.Default.CreateSegment(new ClientId(1), 1 + (10 * i), commands));
         var passOn = Samples.PassOn with { Segments = [.. segments] };
         var decoded = WireEncoder.Encode(passOn, Samples.Limits).Select(frame => Assert.IsType<PassOn>(Samples.Decode(frame))).ToList();
         Assert.True(decoded.Count > 1);
@@ -207,7 +208,7 @@ public sealed class WireTests
     [Fact]
     public void More_commands_than_a_block_holds_are_refused()
     {
-        var segments = CommandSegment.Create(new ClientId(1), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Samples.Limits.MaxBlockCommands + 1)]);
+        var segments = Formats.Default.CreateSegment(new ClientId(1), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Samples.Limits.MaxBlockCommands + 1)]);
         Assert.Equal(Refusal.BadPayload, RefusalOf(WireEncoder.Encode(Samples.PassOn with { Segments = [segments] }, Samples.Limits).Single()));
     }
 
@@ -217,9 +218,9 @@ public sealed class WireTests
         var large = Samples.Limits with { MaxCommandBytes = 600 };
         var decoder = new WireDecoder(
             Samples.Chain, Samples.Committee.Contains, epoch => epoch == Epoch.Genesis ? Samples.Limits : large, large);
-        var segment = CommandSegment.Create(new ClientId(1), 1, [new byte[600]]);
+        var segment = Formats.Default.CreateSegment(new ClientId(1), 1, [new byte[600]]);
         var blocks = new[] { 0, 1 }.Select(epoch =>
-            Block.Create(Samples.Chain, new Epoch(epoch), new View(8), new Height(3), new ReplicaId(0), Samples.Qc, [segment]));
+            Formats.Default.CreateBlock(Samples.Chain, new Epoch(epoch), new View(8), new Height(3), new ReplicaId(0), Samples.Qc, [segment]));
 
         var proposals = blocks.Select(block => WireEncoder.Encode(new Proposal(block, null, Samples.Bytes(1))));
         Assert.Equal([false, true], proposals.Select(frame => IsRead(decoder, frame)));
