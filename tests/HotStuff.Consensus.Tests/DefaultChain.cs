@@ -1,17 +1,46 @@
+using System.Collections.Immutable;
+using HotStuff.Crypto;
 using HotStuff.Simulation;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>Simulated replicas and clients with the formats of a new chain. Those of <see cref="Scenario"/> have the oldest formats.</summary>
+/// <summary>Simulated replicas and clients with the formats of a new chain.</summary>
 internal static class DefaultChain
 {
     public static readonly ReplicaOptions DefaultOptions = new() { Limits = Formats.Default.Limits };
+    public static readonly string DefaultProtocol = ChainOptions.Default.Protocol;
 
+    /// <summary>Seeded runs of a new chain. <c>new WorldSpec()</c> has the released defaults of <c>hotstuff simulate</c>.</summary>
+    public static readonly WorldSpec DefaultWorld = new()
+    {
+        Protocol = DefaultProtocol,
+        Limits = Formats.Default.Limits with { MaxBlockCommands = WorldPlan.Options.Limits.MaxBlockCommands },
+    };
+
+    private static readonly Height ValidUntil = new(1_000_000);
     private static readonly ChainId Chain = SimulatedKeys.Model(1).Committee.Chain;
 
     public static SimulatedCluster DefaultCluster(int size, string protocol, string leaders, ReplicaOptions? options = null) =>
-        Scenario.Cluster(size, protocol, leaders, options ?? DefaultOptions);
+        new(size, options ?? DefaultOptions, protocol: protocol, leaders: committee => LeaderElections.Create(leaders, committee)!);
+
+    /// <summary>The default <paramref name="time"/> is the start of a simulation, so that voters do not reject the block as too old.</summary>
+    public static Block DefaultBlock(
+        ChainId chain,
+        Epoch epoch,
+        View view,
+        Height height,
+        ReplicaId proposer,
+        QuorumCertificate justify,
+        IReadOnlyList<CommandSegment> segments,
+        ImmutableArray<Suspension>? suspensions = null,
+        DateTimeOffset? time = null) =>
+        Formats.Default.CreateBlock(chain, epoch, view, height, proposer, justify, segments, suspensions, time ?? SimulatedReplica.FirstDay);
+
+    public static ClientId ClientOf(int client) => new ModelClientSigner(Chain, client).Client;
+
+    public static CommandSegment EmptyCommands(int client, int count) =>
+        CommandSegment.Create(Chain, new ModelClientSigner(Chain, client), 1, ValidUntil, new ReadOnlyMemory<byte>[count]);
 
     public static CommandSegment SignedCommands(int client, long first, int count = 1) =>
         SignedCommands(Chain, new ModelClientSigner(Chain, client), first, count);
@@ -19,6 +48,6 @@ internal static class DefaultChain
     public static CommandSegment SignedCommands(ChainId chain, IClientSigner client, long first, int count = 1)
     {
         ReadOnlyMemory<byte> command = KeyValueCommand.Increment("count"u8, 1);
-        return CommandSegment.Create(chain, client, first, new Height(1_000_000), [.. Enumerable.Repeat(command, count)]);
+        return CommandSegment.Create(chain, client, first, ValidUntil, [.. Enumerable.Repeat(command, count)]);
     }
 }

@@ -131,11 +131,11 @@ public sealed class EpochTests
         Fetch();
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
-        Fetch(Scenario.Commands(client: 1, first: 1));
+        Fetch(Formats.Unsigned.CreateSegment(new ClientId(1), first: 1, [new byte[1]]));
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
         Fetch();
-        Fetch(Scenario.Commands(client: 1, first: 2));
+        Fetch(Formats.Unsigned.CreateSegment(new ClientId(1), first: 2, [new byte[1]]));
 
         Assert.Equal(new Height(5), replica.Status.Committed);
         Assert.Equal(0, replica.Refusals.GetValueOrDefault(Refusal.EpochClosed));

@@ -2,7 +2,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>Shared by this project's scenarios: clients with numbered commands, and the invariants of every run.</summary>
+/// <summary>Shared by this project's scenarios: the variants, and the invariants of every run.</summary>
 internal static class Scenario
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -27,15 +27,6 @@ internal static class Scenario
     /// <summary>The variants in which leaders that fail can be passed over.</summary>
     public static IEnumerable<string> Electing =>
         ProtocolRules.Names.Where(protocol => LeaderElections.DefaultOf(protocol) == LeaderElections.Default);
-
-    public static SimulatedCluster Cluster(int size, string protocol, string leaders, ReplicaOptions? options = null) =>
-        new(size, options, protocol: protocol, leaders: committee => LeaderElections.Create(leaders, committee)!);
-
-    public static CommandSegment Commands(int client, long first, int count = 1) =>
-        CommandSegment.Create(
-            new ClientId((UInt128)client),
-            first,
-            [.. Enumerable.Range(0, count).Select(i => (ReadOnlyMemory<byte>)StateMachine.KeyValueCommand.Increment("count"u8.ToArray(), 1))]);
 
     /// <summary>The command segments in a replica's committed blocks.</summary>
     public static IEnumerable<CommandSegment> CommittedSegments(this SimulatedReplica replica) =>

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -21,7 +20,7 @@ public sealed class BackdatingTests
         Assert.InRange(LargestLag(format: 2), TimeSpan.MinValue, TimeSpan.FromSeconds(1));
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_command_whose_block_grows_old_in_an_outage_is_executed_afterwards(string protocol)
     {
@@ -56,7 +55,7 @@ public sealed class BackdatingTests
         // Two honest votes and the leader's own make a QC, which nobody else can form.
         cluster.Deliver = sent => sent.From != liar || (sent.Message is Proposal { Block.IsEmpty: false } && sent.To != honest[0].Id);
 
-        cluster.Submit(liar, Command(cluster, 2));
+        cluster.Submit(liar, SignedCommands(client: 42, 2));
         cluster.Run(Idle);
 
         Assert.Equal([false, true, true], honest.Select(replica => replica.Status.HasAbandonedCommands));
@@ -67,8 +66,8 @@ public sealed class BackdatingTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void In_typed_format_2_a_cluster_is_safe_and_live_under_any_faults(string protocol) =>
-        Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, TypedFormat = 2 }, 1, 100).Run().Violations);
+    public void In_typed_format_1_a_cluster_is_safe_and_live_under_any_faults(string protocol) =>
+        Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol }, 1, 100).Run().Violations);
 
     /// <summary>How far the time of a command's block is behind the time at which the command was submitted.</summary>
     private static TimeSpan LagWithBackdatingReplica(string protocol, int format, int liar)
@@ -91,7 +90,7 @@ public sealed class BackdatingTests
 
     private static SimulatedCluster Started(string protocol, int format)
     {
-        var options = new ReplicaOptions { Limits = new ProtocolLimits { SignedCommands = true, TypedFormat = format } };
+        var options = new ReplicaOptions { Limits = DefaultOptions.Limits with { TypedFormat = format } };
         var cluster = new SimulatedCluster(4, options, protocol: protocol);
         cluster.Start();
         return cluster;
@@ -106,13 +105,6 @@ public sealed class BackdatingTests
     private static void Submit(SimulatedCluster cluster, long sequence)
     {
         foreach (var replica in cluster.Replicas.Where(replica => replica.IsUp))
-            cluster.Submit(replica.Id, Command(cluster, sequence));
-    }
-
-    private static CommandSegment Command(SimulatedCluster cluster, long sequence)
-    {
-        var chain = cluster.Keys.Committee.Chain;
-        return CommandSegment.Create(
-            chain, new ModelClientSigner(chain, 42), sequence, new Height(long.MaxValue), [KeyValueCommand.Increment("n"u8, 1)]);
+            cluster.Submit(replica.Id, SignedCommands(client: 42, sequence));
     }
 }

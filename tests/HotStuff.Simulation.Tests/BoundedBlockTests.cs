@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -11,10 +10,10 @@ public class BoundedBlockTests
     public void BoundedState_catches_an_oversized_block_from_an_honest_leader(int limit, int commands, bool holds)
     {
         var made = new Fabricated();
-        var cluster = new SimulatedCluster(4, new ReplicaOptions { Limits = new ProtocolLimits { MaxBlockCommands = limit } });
+        var cluster = new SimulatedCluster(4, new ReplicaOptions { Limits = DefaultOptions.Limits with { MaxBlockCommands = limit } });
         _ = new Invariants(cluster, Judges.Invariants);
         cluster.Start();
-        var block = made.Child(made.Genesis, 4, Commands(client: 1, first: 1, count: commands));
+        var block = made.Child(made.Genesis, 4, SignedCommands(client: 1, first: 1, count: commands));
         cluster.Replicas[0].Disk.Persist(made.Record with { LastProposal = new VoteStatement(block.Epoch, block.View, block.Id, Phase.Generic) }, null);
 
         var broken = Record.Exception(() => cluster.Doing(cluster.Replicas[0], new Effect.Broadcast(new Proposal(block, null, default))));

@@ -11,11 +11,11 @@ public class CatchUpTests
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
         string[] wanted = ["blocks", "range", "second piece of a manifest", "last chunk", "snapshot", "old offer", "repeated response"];
-        var plans = Enumerable.Range(1, 10_000).Select(seed => Planner.Draw((ulong)seed, new WorldSpec()))
+        var plans = Enumerable.Range(1, 10_000).Select(seed => Planner.Draw((ulong)seed, DefaultWorld))
             .Where(plan => plan.Faults.OfType<Fault.Byzantine>().Any() && plan.Faults.Any(fault => fault is Fault.Partition or Fault.Restore));
 
         foreach (var plan in plans.Take(2000).TakeWhile(_ => seen.Count < wanted.Length))
-            Assert.Null(World.Run(plan, cluster => Watch(cluster, seen), out _).Violation);
+            Assert.Null(World.Run(plan, cluster => Watch(cluster, seen)).Violation);
 
         Assert.Empty(wanted.Except(seen));
     }
@@ -23,7 +23,7 @@ public class CatchUpTests
     [Fact]
     public void Catch_up_messages_show_as_fetches_and_are_subject_to_the_network()
     {
-        var cluster = new SimulatedCluster(4);
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: DefaultProtocol);
         var isCutOff = true;
         var dropsResponses = true;
         cluster.Deliver = envelope => envelope.ToNode != 3 || !(isCutOff || (dropsResponses && envelope.Message is Effect.FetchBlocks));
@@ -37,11 +37,11 @@ public class CatchUpTests
         dropsResponses = false;
         cluster.Run(TimeSpan.FromSeconds(5));
 
-        Assert.Equal(2, cluster.Replicas[3].State.HighestExecuted(new ClientId(1)));
+        Assert.Equal(2, cluster.Replicas[3].State.HighestExecuted(ClientOf(1)));
 
         void Submit(long sequence)
         {
-            cluster.Submit(new ReplicaId(0), CommandSegment.Create(new ClientId(1), sequence, [new byte[] { 1 }]));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, sequence));
             cluster.Run(TimeSpan.FromSeconds(5));
         }
     }

@@ -39,7 +39,7 @@ public sealed class ClockDifferenceTests
     [Fact]
     public void No_replica_blames_its_clock_after_all_clocks_were_ahead_and_are_set_right()
     {
-        var cluster = new SimulatedCluster(4, WorldPlan.Options);
+        var cluster = new SimulatedCluster(4, WorldPlan.Options with { Limits = DefaultWorld.Limits }, protocol: DefaultProtocol);
         var client = new ModelClientSigner(cluster.Keys.Committee.Chain, 1);
         cluster.Start();
         foreach (var replica in cluster.Replicas)
@@ -62,7 +62,7 @@ public sealed class ClockDifferenceTests
     [InlineData(-100_000)]
     public void Only_a_replica_whose_clock_is_wrong_says_that_it_differs(int seconds)
     {
-        var cluster = new SimulatedCluster(4, WorldPlan.Options);
+        var cluster = new SimulatedCluster(4, WorldPlan.Options with { Limits = DefaultWorld.Limits }, protocol: DefaultProtocol);
         var client = new ModelClientSigner(cluster.Keys.Committee.Chain, 1);
         cluster.Start();
         cluster.Replicas[2].ClockSet = TimeSpan.FromSeconds(seconds);

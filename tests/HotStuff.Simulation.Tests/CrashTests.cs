@@ -7,11 +7,11 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>Crashes at every crash point, exhaustively rather than at random.</summary>
 public class CrashTests
 {
-    private static readonly ReplicaOptions Options = new() { Pacemaker = WorldPlan.Pacemaker };
+    private static readonly ReplicaOptions Options = DefaultOptions with { Pacemaker = WorldPlan.Pacemaker };
 
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_replica_may_crash_between_any_two_effects_and_lose_unsynced_writes(string protocol)
     {
@@ -23,7 +23,7 @@ public class CrashTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void All_replicas_may_lose_power_at_any_time_and_start_again(string protocol)
     {
@@ -87,7 +87,7 @@ public class CrashTests
         for (var i = first; i <= last; i++)
         {
             foreach (var gateway in cluster.Replicas.Where(replica => replica.IsUp))
-                cluster.Submit(gateway.Id, Commands(client: 1, first: i));
+                cluster.Submit(gateway.Id, SignedCommands(client: 1, first: i));
         }
     }
 }

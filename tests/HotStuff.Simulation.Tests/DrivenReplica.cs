@@ -6,7 +6,7 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>The driver of replica r2 of four, without a cluster. A test gives it inputs and reads its effects.</summary>
 internal sealed class DrivenReplica
 {
-    private readonly SimulatedCluster _cluster = new(4);
+    private readonly SimulatedCluster _cluster = new(4, DefaultOptions, protocol: DefaultProtocol);
 
     /// <param name="spreadAbove">By default every batch is disseminated.</param>
     /// <param name="options">Null for defaults.</param>
@@ -14,7 +14,7 @@ internal sealed class DrivenReplica
     {
         var committee = _cluster.Keys.Committee;
         var replica = new Replica(
-            committee, _cluster.Rules, _cluster.Leaders, _cluster.Keys.Signers[2], options ?? new ReplicaOptions(),
+            committee, _cluster.Rules, _cluster.Leaders, _cluster.Keys.Signers[2], options ?? DefaultOptions,
             RecoveredState.Fresh(committee.Chain));
         Driver = new ReplicaDriver(replica, new DriverSettings(spreadAbove, ViewsInTimeout: 0), new ClockReading(Now, DateTimeOffset.UnixEpoch));
         Handle(new ReplicaEvent.Started());

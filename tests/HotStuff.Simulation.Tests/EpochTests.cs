@@ -112,11 +112,11 @@ public sealed class EpochTests
     [Fact]
     public void Commands_that_wait_when_the_epoch_ends_are_executed_once_in_the_next()
     {
-        var cluster = Start("chained");
-        Submit(cluster, "chained", 0, 1, 2, 3);
+        var cluster = Start(DefaultProtocol);
+        Submit(cluster, DefaultProtocol, 0, 1, 2, 3);
         for (var i = 0; i < 50; i++)
         {
-            cluster.Submit(new ReplicaId(i % 4), Commands(client: 1, first: ++_sequence));
+            cluster.Submit(new ReplicaId(i % 4), SignedCommands(client: 1, first: ++_sequence));
             cluster.Run(TimeSpan.FromMilliseconds(1));
         }
 
@@ -128,10 +128,10 @@ public sealed class EpochTests
     [Fact]
     public void Only_one_of_two_concurrent_changes_is_applied()
     {
-        var cluster = Start("chained", joining: 2);
+        var cluster = Start(DefaultProtocol, joining: 2);
         var committee = cluster.Latest.Committee;
-        cluster.Submit(new ReplicaId(0), ModelEpochs.Create(committee, Members(0, 1, 2, 3, 4), "chained"));
-        cluster.Submit(new ReplicaId(2), ModelEpochs.Create(committee, Members(0, 1, 2, 3, 5), "chained"));
+        cluster.Submit(new ReplicaId(0), ModelEpochs.Create(committee, Members(0, 1, 2, 3, 4), DefaultProtocol));
+        cluster.Submit(new ReplicaId(2), ModelEpochs.Create(committee, Members(0, 1, 2, 3, 5), DefaultProtocol));
         cluster.Run(5 * Second);
         Order(cluster, 5);
 
@@ -143,8 +143,8 @@ public sealed class EpochTests
     [Fact]
     public void A_change_that_comes_again_after_its_epoch_has_begun_is_refused_and_nobody_waits_for_it()
     {
-        var cluster = Start("chained");
-        var change = ModelEpochs.Create(cluster.Latest.Committee, Members(0, 1, 2, 3), "chained");
+        var cluster = Start(DefaultProtocol);
+        var change = ModelEpochs.Create(cluster.Latest.Committee, Members(0, 1, 2, 3), DefaultProtocol);
         cluster.Submit(new ReplicaId(0), change);
         cluster.Run(5 * Second);
         cluster.Replicas[1].Advance(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
@@ -157,8 +157,8 @@ public sealed class EpochTests
     [Fact]
     public void A_cluster_is_idle_after_a_change()
     {
-        var cluster = Start("chained", joining: 1);
-        Change(cluster, "chained", 0, 1, 2, 4);
+        var cluster = Start(DefaultProtocol, joining: 1);
+        Change(cluster, DefaultProtocol, 0, 1, 2, 4);
         cluster.Run(5 * Second);
         var said = 0;
         cluster.Watch += _ => said++;
@@ -170,7 +170,7 @@ public sealed class EpochTests
 
     private static SimulatedCluster Start(string protocol, int joining = 0)
     {
-        var cluster = new SimulatedCluster(4, protocol: protocol);
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: protocol);
         cluster.AddReplicas(joining);
         _ = new Invariants(cluster);
         cluster.Start();
@@ -199,7 +199,7 @@ public sealed class EpochTests
     {
         for (var i = 0; i < commands; i++)
         {
-            var segment = Commands(client: 1, first: ++_sequence);
+            var segment = SignedCommands(client: 1, first: ++_sequence);
             foreach (var replica in cluster.Replicas.Where(replica => replica is { IsUp: true, IsValidator: true }).ToList())
                 cluster.Submit(replica.Id, segment);
         }

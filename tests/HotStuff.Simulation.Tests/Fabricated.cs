@@ -10,7 +10,7 @@ internal sealed class Fabricated
 
     public Fabricated()
     {
-        Keys = SimulatedKeys.Model(4);
+        Keys = SimulatedKeys.Model(4, signedCommands: true);
         _verifier = Keys.CreateVerifier();
         Genesis = Block.Genesis(Chain);
         Record = SafetyRecord.Initial(Block.GenesisCertificate(Chain));
@@ -25,7 +25,7 @@ internal sealed class Fabricated
     /// <summary>The safety record of a replica that has signed nothing.</summary>
     public SafetyRecord Record { get; }
 
-    public Block Child(Block parent, long view, params CommandSegment[] segments) => Block.Create(
+    public Block Child(Block parent, long view, params CommandSegment[] segments) => DefaultBlock(
         Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), Certificate(parent).Value, segments);
 
     public Verified<QuorumCertificate> Certificate(Block block, Phase phase = Phase.Generic)

@@ -34,7 +34,7 @@ public class FaultyLeaderTests
     [MemberData(nameof(DeadReplicas))]
     public void Ten_of_thirty_one_replicas_die_and_clients_wait_for_seconds_at_most(string protocol, int distance)
     {
-        var cluster = new SimulatedCluster(31, latency: TimeSpan.FromMilliseconds(10), protocol: protocol, leaders: NewChain);
+        var cluster = new SimulatedCluster(31, DefaultOptions, latency: TimeSpan.FromMilliseconds(10), protocol: protocol, leaders: NewChain);
         cluster.Start();
         var client = new LoneClient(cluster, cluster.Replicas[30]);
         client.Run(Second);
@@ -47,7 +47,7 @@ public class FaultyLeaderTests
         Assert.InRange(client.Answered - before, 30 * before, long.MaxValue);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_leader_that_withholds_certificates_is_suspended_and_barely_delays_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 4);
@@ -79,7 +79,7 @@ public class FaultyLeaderTests
 
     private static (LoneClient Client, IReadOnlyList<Block> Blocks) Run(string protocol, int size, string? behaviour)
     {
-        var cluster = new SimulatedCluster(size, protocol: protocol, leaders: NewChain);
+        var cluster = new SimulatedCluster(size, DefaultOptions, protocol: protocol, leaders: NewChain);
         _ = new Invariants(cluster);
         foreach (var replica in cluster.Replicas.Where(replica => behaviour is not null && IsByzantine(replica.Id)))
             replica.Behaviour = Behaviours.Create(behaviour!, replica.Node);

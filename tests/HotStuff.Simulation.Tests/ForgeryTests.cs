@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -11,7 +10,7 @@ public class ForgeryTests
     private static readonly ReplicaId Forger = new(1);
     private static readonly ReplicaId Victim = new(0);
 
-    private readonly SimulatedCluster _cluster = new(4);
+    private readonly SimulatedCluster _cluster = new(4, DefaultOptions, protocol: DefaultProtocol);
     private readonly Block _genesis;
     private readonly QuorumCertificate _genesisQc;
 
@@ -67,7 +66,7 @@ public class ForgeryTests
     [Fact]
     public void A_proposal_vote_or_complaint_in_the_name_of_another_is_refused()
     {
-        var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), Forger, _genesisQc, [Commands(client: 1, first: 1)]);
+        var block = DefaultBlock(Chain, Epoch.Genesis, new View(1), new Height(1), Forger, _genesisQc, [SignedCommands(client: 1, first: 1)]);
         var vote = new VoteStatement(Epoch.Genesis, new View(3), block.Id, Phase.Generic);
         var complaint = new ComplaintStatement(Epoch.Genesis, new View(1));
         var wrongKey = _cluster.Keys.Signers[2];
@@ -87,7 +86,7 @@ public class ForgeryTests
         var parent = new VoteStatement(Epoch.Genesis, new View(4), new BlockId(Digest.Of("nowhere"u8)), Phase.Generic);
         var shares = Sign(SignedBytes.Vote(Chain, parent)).ToList();
         var justify = new QuorumCertificate(parent, Combined(shares, 1, 1, 1));
-        var block = Block.Create(Chain, Epoch.Genesis, new View(5), new Height(5), Forger, justify, []);
+        var block = DefaultBlock(Chain, Epoch.Genesis, new View(5), new Height(5), Forger, justify, []);
 
         Refused(
             Refusal.BadCertificate,

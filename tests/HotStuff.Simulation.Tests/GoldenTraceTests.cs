@@ -6,13 +6,13 @@ namespace HotStuff.Simulation.Tests;
 
 /// <summary>
 /// A seed's trace does not depend on the process (string hash codes differ in each), the machine or its locale. A change to the protocol or
-/// the simulator changes the digests: update them here.
+/// the simulator changes the digests: update them here. The runs have the formats of <c>hotstuff simulate</c>.
 /// </summary>
 public class GoldenTraceTests
 {
     private const int Seeds = 20;
 
-    [Theory]
+    [VariantTheory]
     [InlineData("chained", 4, "577d3bc653351baa")]
     [InlineData("chained", 7, "02bb81f09579c54d")]
     [InlineData("hotstuff2", 4, "33b61766264dcdac")]

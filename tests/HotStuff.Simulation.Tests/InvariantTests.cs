@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
-using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -10,7 +9,7 @@ public class InvariantTests
     private static readonly ReplicaId Peer = new(2);
 
     private readonly Fabricated _made = new();
-    private readonly SimulatedCluster _cluster = new(4);
+    private readonly SimulatedCluster _cluster = new(4, DefaultOptions);
 
     public InvariantTests()
     {
@@ -26,7 +25,7 @@ public class InvariantTests
         Happens(Formed(_made.Child(_made.Genesis, 1)));
         Happens(Formed(_made.Child(_made.Genesis, 1)));
 
-        Broken("AtMostOneQcPerView", () => Happens(Formed(_made.Child(_made.Genesis, 1, Commands(client: 1, first: 1)))));
+        Broken("AtMostOneQcPerView", () => Happens(Formed(_made.Child(_made.Genesis, 1, SignedCommands(client: 1, first: 1)))));
     }
 
     [Fact]
@@ -43,7 +42,7 @@ public class InvariantTests
     {
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
 
-        Broken("VotesMonotone", () => Votes(_made.Vote(0, _made.Child(_made.Genesis, 2, Commands(client: 1, first: 1)))));
+        Broken("VotesMonotone", () => Votes(_made.Vote(0, _made.Child(_made.Genesis, 2, SignedCommands(client: 1, first: 1)))));
     }
 
     [Fact]
@@ -59,7 +58,7 @@ public class InvariantTests
     public void VotesMonotone_catches_a_second_vote_that_the_voter_counts_itself()
     {
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
-        var other = _made.Vote(0, _made.Child(_made.Genesis, 2, Commands(client: 1, first: 1)));
+        var other = _made.Vote(0, _made.Child(_made.Genesis, 2, SignedCommands(client: 1, first: 1)));
 
         Broken("VotesMonotone", () => _cluster.Doing(Replica, new Effect.CombineVotes(other.Statement, [other.Share])));
     }
@@ -70,7 +69,7 @@ public class InvariantTests
         Proposes(_made.Child(_made.Genesis, 4));
         Proposes(_made.Child(_made.Genesis, 4));
 
-        Broken("ProposalsMonotone", () => Proposes(_made.Child(_made.Genesis, 4, Commands(client: 1, first: 1))));
+        Broken("ProposalsMonotone", () => Proposes(_made.Child(_made.Genesis, 4, SignedCommands(client: 1, first: 1))));
         Broken("ProposalsMonotone", () => Proposes(_made.Child(_made.Genesis, 3)));
     }
 
@@ -117,7 +116,7 @@ public class InvariantTests
     {
         for (var certified = 0; certified <= enough; certified++)
         {
-            var cluster = new SimulatedCluster(4, protocol: protocol);
+            var cluster = new SimulatedCluster(4, DefaultOptions, protocol: protocol);
             _ = new Invariants(cluster, Judges.Invariants);
             cluster.Start();
             var first = _made.Child(_made.Genesis, 1);
@@ -154,7 +153,7 @@ public class InvariantTests
     [Fact]
     public void NoCommitWithoutChain_catches_a_commit_before_the_last_phase_of_basic()
     {
-        var cluster = new SimulatedCluster(4, protocol: "basic");
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: "basic");
         _ = new Invariants(cluster, Judges.Invariants);
         cluster.Start();
         var block = _made.Child(_made.Genesis, 1);
@@ -169,10 +168,10 @@ public class InvariantTests
     [Fact]
     public void ExecutedOnce()
     {
-        var block = Committable(_made.Genesis, 1, Commands(client: 1, first: 1));
+        var block = Committable(_made.Genesis, 1, SignedCommands(client: 1, first: 1));
         Commits(block);
         // The replica's state has executed another block than the one that is committed.
-        Replica.State.Execute(_made.Child(_made.Genesis, 1, Commands(client: 1, first: 1, count: 2)));
+        Replica.State.Execute(_made.Child(_made.Genesis, 1, SignedCommands(client: 1, first: 1, count: 2)));
 
         Broken("ExecutedOnce", () => _cluster.Executed(Replica, block, []));
     }
@@ -210,7 +209,7 @@ public class InvariantTests
     [Fact]
     public void BoundedState()
     {
-        var cluster = new SimulatedCluster(4, new ReplicaOptions { UncommittedBlocks = -1 });
+        var cluster = new SimulatedCluster(4, DefaultOptions with { UncommittedBlocks = -1 });
         _ = new Invariants(cluster, Judges.Invariants);
 
         Broken("BoundedState", cluster.Start);

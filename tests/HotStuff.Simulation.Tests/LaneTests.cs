@@ -31,8 +31,8 @@ public class LaneTests
     [Fact]
     public void Batches_that_wait_when_an_epoch_ends_are_not_sent_again()
     {
-        var cluster = Run("chained", started => started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
-            new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Latest.Committee.Members], "chained"))));
+        var cluster = Run(DefaultProtocol, started => started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
+            new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Latest.Committee.Members], DefaultProtocol))));
 
         var spread = _sent.Where(sent => sent.Message is LaneBatch).Select(sent => (sent.To, ((LaneBatch)sent.Message).Segment.Key));
         Assert.Equal(new Epoch(1), cluster.Latest.Committee.Epoch);
@@ -43,14 +43,14 @@ public class LaneTests
     [Fact]
     public void A_new_validator_has_the_batches_that_came_before_it_began_its_epoch()
     {
-        var cluster = Run("chained", started =>
+        var cluster = Run(DefaultProtocol, started =>
         {
             started.AddReplicas(1);
             started.Replicas[4].Settings = EveryBatch;
             var usual = started.Latency;
             started.Latency = sent => sent is { ToNode: 4, Message: EpochEnd } ? TimeSpan.FromMilliseconds(5) : usual(sent);
             started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
-                new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Replicas.Select(one => one.Id)], "chained")));
+                new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Replicas.Select(one => one.Id)], DefaultProtocol)));
         });
 
         Assert.Equal(5, cluster.Latest.Committee.Size);
@@ -83,7 +83,7 @@ public class LaneTests
     [Fact]
     public void A_replica_without_lanes_gets_whole_blocks_and_leads_in_its_turn()
     {
-        var cluster = Run("chained", started => started.Replicas[1].Settings = default);
+        var cluster = Run(DefaultProtocol, started => started.Replicas[1].Settings = default);
 
         Assert.DoesNotContain(_sent, sent => sent.Message is DisseminationMessage && sent.ToNode == 1);
         Assert.Contains(_sent, sent => sent.Message is CompactProposal);
@@ -93,17 +93,18 @@ public class LaneTests
     [Fact]
     public void A_replica_that_a_gateway_leaves_out_asks_the_leader_for_just_these_batches()
     {
-        Run("chained", cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
+        Run(DefaultProtocol, cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
 
         var parts = _sent.Where(sent => sent.Message is Parts).ToList();
+        var ofGateway = Enumerable.Range(1, Batches).Where(client => client % 4 == 0).Select(ClientOf).ToList();
         Assert.NotEmpty(parts);
         Assert.All(parts, sent => Assert.Equal(2, sent.ToNode));
-        Assert.All(parts.SelectMany(sent => BatchesIn(sent.Message)), batch => Assert.Equal(0, (int)batch.Client.Value % 4));
+        Assert.All(parts.SelectMany(sent => BatchesIn(sent.Message)), batch => Assert.Contains(batch.Client, ofGateway));
     }
 
     [Fact]
     public void Batches_whose_lane_reaches_no_peer_are_sent_inside_blocks() =>
-        Run("chained", cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0 });
+        Run(DefaultProtocol, cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0 });
 
     [Fact]
     public void While_nothing_commits_a_peer_gets_one_batch_again_in_each_view_timeout()
@@ -118,11 +119,11 @@ public class LaneTests
     [Fact]
     public void A_committed_batch_is_obsolete_and_is_not_disseminated_again()
     {
-        var cluster = Run("chained", _ => { });
+        var cluster = Run(DefaultProtocol, _ => { });
         Assert.All(_sent.Select(sent => sent.Message).OfType<LaneBatch>(), batch => Assert.True(batch.IsObsolete!()));
         _sent.Clear();
 
-        cluster.Submit(new ReplicaId(2), Commands(client: 1, first: 1, InBatch));
+        cluster.Submit(new ReplicaId(2), SignedCommands(client: 1, first: 1, InBatch));
         cluster.Run(Second);
 
         Assert.DoesNotContain(_sent, sent => sent.Message is LaneBatch);
@@ -131,11 +132,11 @@ public class LaneTests
     [Fact]
     public void Two_contents_under_one_number_give_no_replica_a_wrong_block()
     {
-        var cluster = Run("chained", started => started.Deliver = sent =>
+        var cluster = Run(DefaultProtocol, started => started.Deliver = sent =>
         {
             if (sent is not { Message: LaneBatch { Segment.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
                 return true;
-            started.Send(sent.From, sent.To, batch with { Segment = Commands(client: 1000 + (int)batch.Segment.Client.Value, first: 1) });
+            started.Send(sent.From, sent.To, batch with { Segment = SignedCommands(client: 1000 + (int)(batch.Number % 1000), first: 1) });
             return false;
         });
 
@@ -146,7 +147,7 @@ public class LaneTests
     [Theory]
     [InlineData(1)]
     [InlineData(long.MaxValue)]
-    public void False_watermarks_of_one_replica_do_not_stop_commits(long mark) => Run("chained", cluster => cluster.Deliver = sent =>
+    public void False_watermarks_of_one_replica_do_not_stop_commits(long mark) => Run(DefaultProtocol, cluster => cluster.Deliver = sent =>
     {
         if (sent is not { Message: LaneWatermarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
             return true;
@@ -156,12 +157,12 @@ public class LaneTests
 
     [Fact]
     public void A_replica_that_gets_no_parts_fetches_the_blocks() =>
-        Run("chained", cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch or Parts, ToNode: 2 });
+        Run(DefaultProtocol, cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch or Parts, ToNode: 2 });
 
     [Fact]
     public void A_leader_sends_a_part_once_however_often_it_is_asked()
     {
-        Run("chained", cluster =>
+        Run(DefaultProtocol, cluster =>
         {
             cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 };
             cluster.Duplicate = sent => sent.Message is PartsRequest;
@@ -176,7 +177,7 @@ public class LaneTests
     [Fact]
     public void Each_message_is_read_as_it_was_written_and_damaged_ones_throw_nothing()
     {
-        var cluster = Run("chained", started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
+        var cluster = Run(DefaultProtocol, started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
         var messages = _sent.Select(sent => sent.Message).OfType<DisseminationMessage>().DistinctBy(message => message.GetType()).ToList();
         var (limits, dice, replica) = (cluster.Options.Limits, new Dice(1), new DrivenReplica());
 
@@ -196,7 +197,7 @@ public class LaneTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void With_lanes_a_cluster_is_safe_and_live_whatever_goes_wrong(string protocol) => AssertHolds(protocol, 1, 12);
 
@@ -206,7 +207,7 @@ public class LaneTests
     public void With_lanes_a_cluster_is_safe_and_live_in_more_simulation_runs(string protocol) => AssertHolds(protocol, 13, 100);
 
     private static void AssertHolds(string protocol, int first, int last) =>
-        Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, Lanes = true }, first, last).Run().Violations);
+        Assert.Empty(new SeedRange(DefaultWorld with { Protocol = protocol, Lanes = true }, first, last).Run().Violations);
 
     private static IEnumerable<CommandSegment> BatchesIn(object message) => message switch
     {
@@ -221,7 +222,7 @@ public class LaneTests
     /// <summary>Client c submits a batch to gateway c modulo 4. Requires that all replicas commit each of them once.</summary>
     private SimulatedCluster Run(string protocol, Action<SimulatedCluster> prepare)
     {
-        var cluster = new SimulatedCluster(4, protocol: protocol) { Watch = _sent.Add };
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: protocol) { Watch = _sent.Add };
         foreach (var replica in cluster.Replicas)
             replica.Settings = EveryBatch;
         prepare(cluster);
@@ -229,7 +230,7 @@ public class LaneTests
         cluster.Run(Second);
         for (var client = 1; client <= Batches; client++)
         {
-            cluster.Submit(new ReplicaId(client % 4), Commands(client, first: 1, InBatch));
+            cluster.Submit(new ReplicaId(client % 4), SignedCommands(client, first: 1, InBatch));
             cluster.Run(TimeSpan.FromMilliseconds(1));
         }
 

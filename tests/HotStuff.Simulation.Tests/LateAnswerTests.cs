@@ -27,12 +27,12 @@ public sealed class LateAnswerTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Cases))]
     public void No_two_chains_commit_when_the_answer_comes_within_the_recovery_timeout(string protocol, double late)
     {
         var roles = Roles.Of(protocol);
-        var cluster = new SimulatedCluster(4, protocol: protocol, twins: [new ReplicaId(roles.Byzantine)]) { Inquires = true };
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: protocol, twins: [new ReplicaId(roles.Byzantine)]) { Inquires = true };
         var invariants = new Invariants(cluster);
         var (forgetful, witness) = (cluster.Replicas[Forgetful], cluster.Replicas[roles.Witness]);
         var twin = cluster.Replicas[4];
@@ -47,7 +47,7 @@ public sealed class LateAnswerTests
             if (envelope.ToNode == Forgetful && envelope.Message is Proposal { Block.View: var view } && view == roles.LostSince)
                 copy ??= forgetful.Disk.Copy();
         };
-        cluster.Submit(new ReplicaId(roles.Gateway), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(roles.Gateway), SignedCommands(client: 1, first: 1));
         Assert.True(cluster.RunUntil(() => witness.Committed.Count > 0, Second));
         forgetful.Crash();
         cluster.Deliver = _ => false;
@@ -66,7 +66,7 @@ public sealed class LateAnswerTests
             twin.Start();
         forgetful.Start();
         foreach (var gateway in new[] { Forgetful, roles.Deaf })
-            cluster.Submit(new ReplicaId(gateway), Commands(client: 2, first: 1));
+            cluster.Submit(new ReplicaId(gateway), SignedCommands(client: 2, first: 1));
         cluster.Run(20 * Second);
 
         Assert.True(forgetful.Replica.Record.Floor > View.Genesis);

@@ -7,9 +7,9 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>Each invariant on liveness and on clients' results is given a violation, and must report it by name.</summary>
 public class LivenessTests
 {
-    private static readonly ClientId Client = new(1);
+    private static readonly ClientId Client = ClientOf(1);
 
-    private readonly SimulatedCluster _cluster = new(4);
+    private readonly SimulatedCluster _cluster = new(4, DefaultOptions, protocol: DefaultProtocol);
     private readonly Liveness _liveness;
 
     public LivenessTests()
@@ -62,7 +62,7 @@ public class LivenessTests
         {
             for (var i = 1; i <= 100; i++)
             {
-                _cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+                _cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
                 _cluster.Run(Second);
             }
         });
@@ -77,7 +77,7 @@ public class LivenessTests
         _liveness.RequireRest();
         var made = new Fabricated();
         var next = _cluster.Replicas[0].Committed[^1];
-        _cluster.Replicas[0].State.Execute(made.Child(next, next.View.Number + 1, Commands(client: 1, first: 2)));
+        _cluster.Replicas[0].State.Execute(made.Child(next, next.View.Number + 1, SignedCommands(client: 1, first: 2)));
 
         Broken("SameState", _liveness.RequireRest);
     }
@@ -94,7 +94,7 @@ public class LivenessTests
             for (var i = 1; i <= 100; i++)
             {
                 liveness.Given(Client, i);
-                _cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+                _cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
                 _cluster.Run(Second);
             }
         });
@@ -107,7 +107,7 @@ public class LivenessTests
         Give(1);
         _cluster.Run(2 * Second);
         var next = _cluster.Replicas[0].Committed[^1];
-        _cluster.Replicas[0].State.Execute(new Fabricated().Child(next, next.View.Number + 1, Commands(client: 1, first: 2)));
+        _cluster.Replicas[0].State.Execute(new Fabricated().Child(next, next.View.Number + 1, SignedCommands(client: 1, first: 2)));
 
         Broken("SameState", liveness.RequireRest);
     }
@@ -149,6 +149,6 @@ public class LivenessTests
     private void Give(long sequence)
     {
         _liveness.Given(Client, sequence);
-        _cluster.Submit(new ReplicaId(0), Commands(client: 1, first: sequence));
+        _cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: sequence));
     }
 }

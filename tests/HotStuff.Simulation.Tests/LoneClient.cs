@@ -1,5 +1,3 @@
-using static HotStuff.Consensus.Tests.Scenario;
-
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>A client with one command in flight at a time, so its latency shows the delays that leaders cause.</summary>
@@ -21,7 +19,7 @@ internal sealed class LoneClient(SimulatedCluster cluster, SimulatedReplica gate
         {
             var since = cluster.Now;
             if (_sent == Answered)
-                cluster.Submit(gateway.Id, Commands(client: 1, first: ++_sent));
+                cluster.Submit(gateway.Id, SignedCommands(client: 1, first: ++_sent));
             cluster.RunUntil(() => Answered == _sent, end - since);
             if (cluster.Now - since > LongestWait)
                 LongestWait = cluster.Now - since;

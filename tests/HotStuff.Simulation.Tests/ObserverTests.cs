@@ -45,16 +45,14 @@ public sealed class ObserverTests
     {
         var seen = new List<(int Replica, Occurrence Occurrence)>();
         var observers = Enumerable.Range(0, 4).Select(_ => new Observer()).ToImmutableArray();
-        var cluster = new SimulatedCluster(4, protocol: protocol);
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: protocol);
         cluster.Observe += (replica, happened, effects) => seen.AddRange(observers[replica.Node].See(happened, effects).Select(one => (replica.Node, one)));
         cluster.Start();
         if (crashed is { } leader)
             cluster.Replicas[leader].Crash();
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([Command()], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
         cluster.RunUntil(() => cluster.Replicas.All(replica => replica.Node == crashed || replica.State.CommandsExecuted > 0), TimeSpan.FromSeconds(10));
         return seen;
     }
-
-    private static CommandSegment Command() => CommandSegment.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
 }

@@ -11,7 +11,7 @@ public sealed class OneRoundTroubleTests
     public void With_one_of_four_dead_replicas_that_started_at_different_times_wait_together()
     {
         var pacemaker = new PacemakerSettings { BaseTimeout = Ms(250), MaxTimeout = Ms(400), StartTimeout = Ms(400) };
-        var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = pacemaker }, latency: Ms(50), protocol: "fast");
+        var cluster = new SimulatedCluster(4, DefaultOptions with { Pacemaker = pacemaker }, latency: Ms(50), protocol: "fast");
         var live = cluster.Replicas.Skip(1).ToList();
         live.ForEach(replica => replica.Start());
         for (var crash = 0; crash < 6; crash++)
@@ -24,7 +24,7 @@ public sealed class OneRoundTroubleTests
         while (cluster.Now < TimeSpan.FromMinutes(2))
         {
             var sent = executed + 1;
-            var command = CommandSegment.Create(new ClientId(1), sent, [KeyValueCommand.Increment("n"u8, 1)]);
+            var command = SignedCommands(client: 1, sent);
             live.ForEach(replica => cluster.Submit(replica.Id, command));
             bool IsExecuted() => live.Exists(replica => replica.IsUp && replica.State.CommandsExecuted >= sent);
             if (cluster.RunUntil(IsExecuted, TimeSpan.FromSeconds(2)))
@@ -37,8 +37,7 @@ public sealed class OneRoundTroubleTests
     [Fact]
     public void A_time_that_only_some_replicas_accept_does_not_stop_the_chain()
     {
-        var options = new ReplicaOptions { Limits = new ProtocolLimits { SignedCommands = true } };
-        var cluster = new SimulatedCluster(4, options, protocol: "fast");
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: "fast");
         cluster.Replicas[3].Behaviour = new LateTime(cluster);
         cluster.Start();
         var chain = cluster.Keys.Committee.Chain;
@@ -72,9 +71,9 @@ public sealed class OneRoundTroubleTests
                 {
                     Acts++;
                     var latest = cluster.Replicas.Take(3).Max(replica => replica.TimeOfDay) + cluster.Options.ClockTolerance - Ms(20);
-                    var block = Block.Create(
-                        me.Committee.Chain, own.Epoch, own.View, own.Height, latest < least ? least : latest, own.Proposer, own.Justify,
-                        own.Segments, own.Suspensions);
+                    var block = DefaultBlock(
+                        me.Committee.Chain, own.Epoch, own.View, own.Height, own.Proposer, own.Justify, own.Segments, own.Suspensions,
+                        time: latest < least ? least : latest);
                     yield return new Effect.Broadcast(me.Propose(block, proposal.EntryCertificate));
                 }
                 else if (effect is not Effect.Send { Message: ViewStatus or ForwardedProposal or Vote })

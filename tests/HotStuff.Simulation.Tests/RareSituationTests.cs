@@ -87,7 +87,7 @@ public sealed class RareSituationTests
         var plan = Planner.Draw(1, Calm("basic", 4)) with { Clients = [], Gst = TimeSpan.FromSeconds(2) };
         var wasBehind = false;
 
-        var result = World.Run(plan with { Faults = [Change(plan)] }, Isolate, out _);
+        var result = World.Run(plan with { Faults = [Change(plan)] }, Isolate);
 
         Assert.Null(result.Violation);
         Assert.True(wasBehind);
@@ -104,7 +104,7 @@ public sealed class RareSituationTests
     public void Small_steps_of_one_clock_do_not_add_up_to_one_more_faulty_replica()
     {
         var repeated = Enumerable.Range(1, 5000)
-            .SelectMany(seed => Planner.Draw((ulong)seed, new WorldSpec { Faults = ["time"] }).Faults.OfType<Fault.ClockSet>()
+            .SelectMany(seed => Planner.Draw((ulong)seed, DefaultWorld with { Faults = ["time"] }).Faults.OfType<Fault.ClockSet>()
                 .Where(step => step.IsTolerated).GroupBy(step => step.Replica))
             .Where(steps => steps.Count() > 1).ToList();
 
@@ -126,7 +126,7 @@ public sealed class RareSituationTests
     private static void AssertFloodHolds(string protocol, ulong seed, Func<WorldResult, SimulatedCluster, bool> hasOccurred)
     {
         SimulatedCluster cluster = null!;
-        var result = World.Run(Planner.Draw(seed, new WorldSpec { Protocol = protocol }), started => cluster = started, out _);
+        var result = World.Run(Planner.Draw(seed, DefaultWorld with { Protocol = protocol }), started => cluster = started);
 
         Assert.Null(result.Violation);
         Assert.True(
@@ -134,7 +134,7 @@ public sealed class RareSituationTests
             $"seed {seed} no longer has the situation: search for one that has it");
     }
 
-    private static WorldSpec Calm(string protocol, int replicas) => new() { Protocol = protocol, Replicas = replicas, Faults = [] };
+    private static WorldSpec Calm(string protocol, int replicas) => DefaultWorld with { Protocol = protocol, Replicas = replicas, Faults = [] };
 
     private static IEnumerable<Fault> Byzantine(WorldPlan plan, string behaviour, int count) =>
         Enumerable.Range(1, count)
@@ -154,7 +154,7 @@ public sealed class RareSituationTests
             Assert.True(seed <= MaxSeeds, $"only {occurred} seeds have the situation");
             var plan = Planner.Draw(seed, spec);
             Func<bool> hasOccurred = null!;
-            var result = World.Run(plan with { Faults = [.. plan.Faults, .. added(plan)] }, cluster => hasOccurred = watch(cluster), out _);
+            var result = World.Run(plan with { Faults = [.. plan.Faults, .. added(plan)] }, cluster => hasOccurred = watch(cluster));
             Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
             occurred += hasOccurred() ? 1 : 0;
         }

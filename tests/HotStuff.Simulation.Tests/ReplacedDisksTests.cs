@@ -42,7 +42,7 @@ public sealed class ReplacedDisksTests
         Assert.Empty(statuses);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Clusters))]
     public void An_idle_cluster_advances_until_a_replica_with_a_new_disk_may_vote_and_then_idles_again(string protocol, int replicas)
     {
@@ -79,7 +79,7 @@ public sealed class ReplacedDisksTests
         AssertAnswers(cluster, Commands + 1);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Clusters))]
     public void When_f_plus_2_replicas_have_new_disks_nothing_is_certified_any_more(string protocol, int replicas)
     {
@@ -89,14 +89,14 @@ public sealed class ReplacedDisksTests
         cluster.Run(Second);
         Assert.Equal(cluster.Keys.Committee.OneHonest + 1, cluster.Replicas.Count(replica => replica.Replica.Record.Floor > View.Genesis));
         var certified = cluster.Replicas.Max(replica => replica.Status.HighQcView);
-        cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: Commands + 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: Commands + 1));
         cluster.Run(30 * Second);
         Assert.Equal(certified, cluster.Replicas.Max(replica => replica.Status.HighQcView));
     }
 
     internal static SimulatedCluster Start(string protocol, int replicas)
     {
-        var cluster = new SimulatedCluster(replicas, new ReplicaOptions { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
+        var cluster = new SimulatedCluster(replicas, DefaultOptions with { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
         cluster.Start();
         // Each replica leads, and holds votes of the others.
         for (var i = 1; i <= Commands; i++)
@@ -107,7 +107,7 @@ public sealed class ReplacedDisksTests
 
     internal static void AssertAnswers(SimulatedCluster cluster, int command)
     {
-        cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: command));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: command));
         Assert.True(cluster.RunUntil(() => cluster.Replicas.All(replica => replica.HasExecuted(command)), 30 * Second), $"{command}");
         cluster.AssertSafe();
         cluster.AssertSameState();

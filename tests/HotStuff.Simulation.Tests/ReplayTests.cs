@@ -1,6 +1,5 @@
 using CsCheck;
 using HotStuff.Consensus;
-using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -14,7 +13,7 @@ public class ReplayTests
         Gen.Select(Gen.Int[0, Recorded.Count - 1], Gen.Int[0, 30]).List[1, 400].Sample(
             replayed =>
             {
-                var cluster = new SimulatedCluster(4);
+                var cluster = new SimulatedCluster(4, DefaultOptions, protocol: DefaultProtocol);
                 _ = new Invariants(cluster, Judges.Invariants);
                 var replica = cluster.Replicas[3];
                 replica.Start();
@@ -38,7 +37,7 @@ public class ReplayTests
 
     private static List<ConsensusMessage> Record()
     {
-        var cluster = new SimulatedCluster(4);
+        var cluster = new SimulatedCluster(4, DefaultOptions, protocol: DefaultProtocol);
         var said = new List<ConsensusMessage>();
         cluster.Watch = envelope =>
         {
@@ -50,7 +49,7 @@ public class ReplayTests
         cluster.Start();
         for (var i = 1; i <= 60; i++)
         {
-            cluster.Submit(new ReplicaId(i % 4), Scenario.Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(i % 4), SignedCommands(client: 1, first: i));
             cluster.Run(TimeSpan.FromMilliseconds(200));
         }
 

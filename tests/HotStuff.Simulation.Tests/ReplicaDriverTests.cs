@@ -7,13 +7,13 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>What one replica sends in its lane and forwards, input by input.</summary>
 public class ReplicaDriverTests
 {
-    private static readonly ChainId Chain = new SimulatedCluster(4).Keys.Committee.Chain;
+    private static readonly ChainId Chain = SimulatedKeys.Model(4).Committee.Chain;
 
     [Fact]
     public void A_follower_keeps_the_latest_early_batches_of_each_sender_however_many_another_sends()
     {
         var early = new EarlyBatches();
-        var batch = Commands(client: 1, first: 1);
+        var batch = SignedCommands(client: 1, first: 1);
 
         early.Add(new ReplicaId(0), new LaneBatch(7, batch), maxBytes: 2 * batch.Encoded.Length);
         for (var number = 1; number <= 5; number++)
@@ -29,9 +29,9 @@ public class ReplicaDriverTests
         var replica = new DrivenReplica();
 
         replica.Link(PeerLanes.Absent);
-        replica.Submit(Commands(client: 91, first: 1));
+        replica.Submit(SignedCommands(client: 91, first: 1));
         replica.Link(PeerLanes.Reads);
-        replica.Submit(Commands(client: 92, first: 1));
+        replica.Submit(SignedCommands(client: 92, first: 1));
 
         Assert.All([0, 1, 3], peer => Assert.Equal([1, 2], replica.SentTo<LaneBatch>(peer).Select(batch => batch.Number)));
     }
@@ -43,8 +43,8 @@ public class ReplicaDriverTests
 
         for (var i = 0; i < 5; i++)
         {
-            inLane.Submit(Commands(client: 1, first: 1));
-            forwarded.Submit(Commands(client: 1, first: 1));
+            inLane.Submit(SignedCommands(client: 1, first: 1));
+            forwarded.Submit(SignedCommands(client: 1, first: 1));
         }
 
         Assert.Single(inLane.SentTo<LaneBatch>(1));
@@ -56,10 +56,10 @@ public class ReplicaDriverTests
     {
         var replica = new DrivenReplica();
         var root = BlockOf(view: 9);
-        replica.Submit(Commands(client: 99, first: 1));
+        replica.Submit(SignedCommands(client: 99, first: 1));
 
         replica.Handle(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(root.Id, [root])!.Value[0]));
-        replica.Submit(Commands(client: 99, first: 1));
+        replica.Submit(SignedCommands(client: 99, first: 1));
 
         Assert.Equal([1, 2], replica.SentTo<LaneBatch>(0).Select(batch => batch.Number));
     }
@@ -68,7 +68,7 @@ public class ReplicaDriverTests
     public void A_retry_is_disseminated_only_if_no_lane_brings_it_within_a_view_timeout()
     {
         var replica = new DrivenReplica();
-        var (brought, lost) = (Commands(client: 1, first: 1), Commands(client: 2, first: 1));
+        var (brought, lost) = (SignedCommands(client: 1, first: 1), SignedCommands(client: 2, first: 1));
         replica.Submit(brought, isRetry: true);
         replica.Submit(lost, isRetry: true);
 
@@ -85,7 +85,7 @@ public class ReplicaDriverTests
     {
         var replica = new DrivenReplica(spreadAbove: 1024 * 1024);
 
-        replica.Submit(Commands(client: 1, first: 1), isRetry: true);
+        replica.Submit(SignedCommands(client: 1, first: 1), isRetry: true);
 
         Assert.Single(replica.ForwardsTo(1));
     }
@@ -94,12 +94,12 @@ public class ReplicaDriverTests
     public void A_batch_overtakes_the_unsent_backlog_of_another_client()
     {
         // Each peer has capacity for two batches.
-        var size = Commands(client: 1, first: 1, count: 50).Encoded.Length;
-        var limits = new ProtocolLimits { MaxBlockBytes = 2 * size };
-        var context = new LaneContext(new ReplicaId(2), spreadAbove: 1) { Committee = new SimulatedCluster(4).Keys.Committee, Timeout = Second };
+        var size = SignedCommands(client: 1, first: 1, count: 50).Encoded.Length;
+        var limits = DefaultOptions.Limits with { MaxBlockBytes = 2 * size };
+        var context = new LaneContext(new ReplicaId(2), spreadAbove: 1) { Committee = SimulatedKeys.Model(4).Committee, Timeout = Second };
         var (mempool, lanes) = (new Mempool(10_000, 1_000_000), new Lanes(4, limits.MaxBlockBytes));
         var sender = new LaneSender(context, lanes, firstNumber: 1);
-        foreach (var batch in Enumerable.Range(0, 10).Select(i => Commands(client: 1, 1 + (50 * i), 50)).Append(Commands(client: 2, 1, 50)))
+        foreach (var batch in Enumerable.Range(0, 10).Select(i => SignedCommands(client: 1, 1 + (50 * i), 50)).Append(SignedCommands(client: 2, 1, 50)))
         {
             mempool.Add(batch, own: true);
             sender.Enqueue(mempool.FindOwn(batch.Key)!);
@@ -109,7 +109,7 @@ public class ReplicaDriverTests
         lanes.Clear(sender.Lane);
         sender.Send();
 
-        Assert.Equal([1, 2], sender.Lane.Entries.Values.Select(entry => (int)entry.Segment.Client.Value));
+        Assert.Equal([ClientOf(1), ClientOf(2)], sender.Lane.Entries.Values.Select(entry => entry.Segment.Client));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public class ReplicaDriverTests
     [Fact]
     public void A_batch_that_comes_after_its_commit_advances_the_watermark_but_is_not_kept_for_the_next_epoch()
     {
-        var (mempool, committed, waiting) = (new Mempool(100, 100_000), Commands(client: 1, first: 1), Commands(client: 99, first: 1));
+        var (mempool, committed, waiting) = (new Mempool(100, 100_000), SignedCommands(client: 1, first: 1), SignedCommands(client: 99, first: 1));
         var lanes = LanesOf(mempool, out _);
         mempool.Remove(BlockOf(view: 1, committed));
 
@@ -164,7 +164,7 @@ public class ReplicaDriverTests
         for (var number = 1; number <= 100; number++)
         {
             context.Now += TimeSpan.FromMilliseconds(10);
-            lanes.Receive(new ReplicaId(0), new LaneBatch(number, Commands(client: number, first: 1)));
+            lanes.Receive(new ReplicaId(0), new LaneBatch(number, SignedCommands(client: number, first: 1)));
         }
 
         Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], context.Drain().Select(sent => ((LaneWatermarks)((Effect.Disseminate)sent).Message).Numbers[0]));
@@ -177,7 +177,7 @@ public class ReplicaDriverTests
     public void Many_batches_that_no_lane_has_any_more_are_forwarded_slowly_to_peers_that_know_lanes(int peer, int first, int second)
     {
         var router = LanesOf(new Mempool(100, 100_000), out _, (PeerLanes)peer).Router;
-        CommandSegment[] batches = [.. Enumerable.Range(1, 40).Select(client => Commands(client, first: 1))];
+        CommandSegment[] batches = [.. Enumerable.Range(1, 40).Select(client => SignedCommands(client, first: 1))];
 
         Assert.Equal(first, router.StillNeeded(new ReplicaId(1), [.. batches]).Length);
         Assert.Equal(second, router.StillNeeded(new ReplicaId(1), [.. batches]).Length);
@@ -186,11 +186,11 @@ public class ReplicaDriverTests
     [Fact]
     public void Without_dissemination_a_backlog_is_forwarded_to_a_peer_at_one_block_per_view_timeout()
     {
-        var size = Commands(client: 1, first: 1, count: 50).Encoded.Length;
-        var replica = new DrivenReplica(spreadAbove: 0, new ReplicaOptions { Limits = new ProtocolLimits { MaxBlockBytes = 4 * size } });
+        var size = SignedCommands(client: 1, first: 1, count: 50).Encoded.Length;
+        var replica = new DrivenReplica(spreadAbove: 0, new ReplicaOptions { Limits = DefaultOptions.Limits with { MaxBlockBytes = 4 * size } });
 
         for (var client = 1; client <= 100; client++)
-            replica.Submit(Commands(client, first: 1, count: 50));
+            replica.Submit(SignedCommands(client, first: 1, count: 50));
         replica.Tick(19);
 
         Assert.Equal(5 * 4, replica.ForwardsTo(1).Sum(forward => forward.Segments.Length));
@@ -203,7 +203,7 @@ public class ReplicaDriverTests
     {
         var replica = new DrivenReplica();
 
-        replica.Handle(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new ReplicaId(peer) });
+        replica.Handle(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new ReplicaId(peer) });
 
         Assert.Equal(isKept, replica.Driver.Replica.Status.OldestPending is not null);
     }
@@ -216,7 +216,7 @@ public class ReplicaDriverTests
     {
         var replica = new DrivenReplica(spreadAbove: 1_000);
         var (self, leader) = (new ReplicaId(2), new ReplicaId(1));
-        var proposal = new Proposal(BlockOf(view: 1, Commands(client: 1, first: 1, commands)), null, default);
+        var proposal = new Proposal(BlockOf(view: 1, SignedCommands(client: 1, first: 1, commands)), null, default);
         replica.Link((PeerLanes)peer);
 
         var sent = (Effect.Send)replica.Emit(new Effect.Send(leader, new ForwardedProposal(self, proposal))).Single();
@@ -227,17 +227,17 @@ public class ReplicaDriverTests
         Assert.Equal(waits ? true : null, sent.IsObsolete?.Invoke());
     }
 
-    private static Block BlockOf(long view, params CommandSegment[] batches) => Block.Create(
+    private static Block BlockOf(long view, params CommandSegment[] batches) => DefaultBlock(
         Chain, Epoch.Genesis, new View(view), new Height(view), new ReplicaId(1), Block.GenesisCertificate(Chain), [.. batches], []);
 
     private static Disseminator LanesOf(Mempool mempool, out LaneContext context, PeerLanes toLeader = PeerLanes.Reads)
     {
         context = new LaneContext(new ReplicaId(2), spreadAbove: 1)
         {
-            Committee = new SimulatedCluster(4).Keys.Committee,
+            Committee = SimulatedKeys.Model(4).Committee,
             Timeout = Second,
             Links = new Dictionary<ReplicaId, PeerLanes> { [new ReplicaId(1)] = toLeader },
         };
-        return new Disseminator(context, new ReplicaOptions(), mempool, firstNumber: 1);
+        return new Disseminator(context, DefaultOptions, mempool, firstNumber: 1);
     }
 }

@@ -9,11 +9,11 @@ public class ReputationInTroubleTests
 {
     public static TheoryData<string> Protocols => [.. Scenario.Electing];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void Silent_and_dead_leaders_are_skipped_and_healthy_ones_only_briefly(string protocol)
     {
-        var cluster = new SimulatedCluster(7, protocol: protocol, leaders: committee => new Reputation(committee));
+        var cluster = new SimulatedCluster(7, DefaultOptions, protocol: protocol, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);
         cluster.Replicas[2].Behaviour = Behaviours.Create("silent-leader", 1);
         foreach (var replica in cluster.Replicas.Where(replica => replica.Node != 5))
@@ -34,7 +34,7 @@ public class ReputationInTroubleTests
         {
             for (var i = 0; i < commands; i++)
             {
-                cluster.Submit(seen.Id, Commands(client: 1, first: ++sent));
+                cluster.Submit(seen.Id, SignedCommands(client: 1, first: ++sent));
                 Assert.True(cluster.RunUntil(() => seen.State.CommandsExecuted == sent, 60 * Second));
             }
         }

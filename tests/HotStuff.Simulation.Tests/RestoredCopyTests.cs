@@ -22,7 +22,7 @@ public sealed class RestoredCopyTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Cases))]
     public void A_replica_restored_from_a_copy_stays_safe_for_any_time_of_copy_and_restore(string protocol, bool empty)
     {
@@ -39,7 +39,7 @@ public sealed class RestoredCopyTests
     /// <summary>Returns how often the replica found that its safety record was stale.</summary>
     private static int Run(string protocol, bool empty, TimeSpan copied, TimeSpan lived)
     {
-        var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
+        var cluster = new SimulatedCluster(4, DefaultOptions with { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
         // Without the model: a vote that only its voter has counted may be forgotten, and the model does not know who has seen one.
         var invariants = new Invariants(cluster, Judges.Invariants);
         var floors = 0;
@@ -76,7 +76,7 @@ public sealed class RestoredCopyTests
         for (var i = first; i <= last; i++)
         {
             foreach (var gateway in cluster.Replicas.Where(replica => replica.IsUp))
-                cluster.Submit(gateway.Id, Commands(client: 1, first: i));
+                cluster.Submit(gateway.Id, SignedCommands(client: 1, first: i));
         }
     }
 }

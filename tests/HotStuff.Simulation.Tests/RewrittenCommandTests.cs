@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
@@ -24,13 +25,12 @@ public class RewrittenCommandTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Chains))]
     public void No_client_gets_a_success_for_a_command_that_it_did_not_submit(string protocol, string signatures)
     {
-        var options = new ReplicaOptions { Limits = new ProtocolLimits { SignedCommands = true } };
         var keys = signatures == "model" ? null : SimulatedKeys.Real(4, signedCommands: true, signatures, protocol);
-        var cluster = new SimulatedCluster(4, options, keys, protocol: protocol);
+        var cluster = new SimulatedCluster(4, DefaultOptions, keys, protocol: protocol);
         var client = new HonestClient(cluster, real: keys is not null);
         var commands = Enumerable.Range(1, keys is null ? 12 : 4).Select(i => client.Put($"payee-{i}", "alice")).ToList();
         var invariants = new Invariants(cluster);
@@ -58,7 +58,7 @@ public class RewrittenCommandTests
     [Fact]
     public void Where_clients_do_not_sign_one_replica_can_rewrite_their_commands()
     {
-        var cluster = new SimulatedCluster(4);
+        var cluster = new SimulatedCluster(4, DefaultOptions with { Limits = Formats.Unsigned.Limits });
         cluster.Replicas[1].Behaviour = Behaviours.Create("rewrite-commands", 7);
         cluster.Start();
         cluster.Submit(new ReplicaId(0), CommandSegment.Create(new ClientId(42), 1, [KeyValueCommand.Put("count"u8, "5"u8)]));

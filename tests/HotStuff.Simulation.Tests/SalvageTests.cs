@@ -16,14 +16,14 @@ public sealed class SalvageTests
 
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Clusters))]
     public void When_all_replicas_but_f_have_new_disks_a_salvage_continues_with_the_remaining_data(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         foreach (var replica in cluster.Replicas.Skip(cluster.Keys.Committee.MaxFaulty))
             ReplaceDisk(cluster, replica);
-        cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: Commands + 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: Commands + 1));
         cluster.Run(10 * Second);
         Assert.Equal(Epoch.Genesis, cluster.Latest.Committee.Epoch);
 
@@ -34,7 +34,7 @@ public sealed class SalvageTests
         Assert.Equal(new Epoch(1), cluster.Latest.Committee.Epoch);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Clusters))]
     public void A_salvage_recovers_from_a_power_failure_that_loses_the_last_writes_of_all_disks(string protocol, int replicas)
     {
@@ -71,10 +71,10 @@ public sealed class SalvageTests
     {
         for (var after = 0; after < 40; after++)
         {
-            var cluster = Start("chained", 4);
+            var cluster = Start(DefaultProtocol, 4);
             for (var i = 1; i <= after; i++)
             {
-                cluster.Submit(new ReplicaId(i % 4), Scenario.Commands(client: 1, first: Commands + i));
+                cluster.Submit(new ReplicaId(i % 4), SignedCommands(client: 1, first: Commands + i));
                 cluster.Run(TimeSpan.FromMilliseconds(1));
             }
 
@@ -86,7 +86,7 @@ public sealed class SalvageTests
     [Fact]
     public void A_replica_repeats_the_salvage_decision_until_the_epoch_ends()
     {
-        var cluster = Start("chained", 4);
+        var cluster = Start(DefaultProtocol, 4);
         foreach (var replica in cluster.Replicas.Skip(1))
             ReplaceDisk(cluster, replica);
         cluster.Run(10 * Second);
@@ -102,7 +102,7 @@ public sealed class SalvageTests
     [Fact]
     public void A_salvage_completes_if_its_only_recipient_dies_after_telling_one_peer()
     {
-        var cluster = Start("chained", 4);
+        var cluster = Start(DefaultProtocol, 4);
         foreach (var replica in cluster.Replicas.Skip(1))
             ReplaceDisk(cluster, replica);
         cluster.Run(10 * Second);
@@ -118,7 +118,7 @@ public sealed class SalvageTests
     /// <summary>
     /// A command that is submitted while replicas follow the decision does not split them, in whichever order they receive the two.
     /// </summary>
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Clusters))]
     public void A_command_concurrent_with_an_unnecessary_salvage_is_executed(string protocol, int replicas)
     {
@@ -132,7 +132,7 @@ public sealed class SalvageTests
                 cluster.Schedule(TimeSpan.FromMilliseconds(10 + dice.NextDouble()), () => cluster.Submit(replica.Id, decision));
             cluster.Schedule(
                 TimeSpan.FromMilliseconds(4 + (12 * dice.NextDouble())),
-                () => cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: Commands + 1)));
+                () => cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: Commands + 1)));
 
             cluster.Run(20 * Second);
             AssertAnswers(cluster, Commands + 2);
@@ -154,7 +154,7 @@ public sealed class SalvageTests
             cluster.Latency = _ => TimeSpan.FromMilliseconds(0.5 + dice.NextDouble());
             var all = cluster.Replicas;
             // The last messages of the three replicas are lost with them, but the absent one may still receive the others' messages.
-            cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: Commands + 1));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: Commands + 1));
             cluster.Run(TimeSpan.FromMilliseconds(2 * dice.NextDouble()));
             cluster.Deliver = envelope => envelope.FromNode < 6;
             if (!cluster.RunUntil(
@@ -183,14 +183,14 @@ public sealed class SalvageTests
     /// One replica is down, two have new disks, and the one with an intact disk crashed right after its last command. Some replicas learn
     /// only after the decision what they had signed, and then wait for no other replica.
     /// </summary>
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void Blocks_executed_on_the_only_intact_disk_are_kept_and_the_chain_continues_without_the_absent_replica(string protocol)
     {
         for (var run = 0; run < 120; run++)
         {
             var dice = new Random(run);
-            var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol)
+            var cluster = new SimulatedCluster(4, DefaultOptions with { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol)
             {
                 Latency = _ => TimeSpan.FromMilliseconds(0.3 + (dice.Next(4) * dice.NextDouble())),
             };
@@ -201,7 +201,7 @@ public sealed class SalvageTests
             var commands = 1 + dice.Next(3);
             for (var i = 1; i <= commands; i++)
             {
-                cluster.Submit(new ReplicaId(dice.Next(4)), Scenario.Commands(client: 1, first: i));
+                cluster.Submit(new ReplicaId(dice.Next(4)), SignedCommands(client: 1, first: i));
                 Assert.True(cluster.RunUntil(() => whole.HasExecuted(i), Second));
             }
 
@@ -216,7 +216,7 @@ public sealed class SalvageTests
             cluster.Submit(all[1 + dice.Next(3)].Id, Decision(cluster));
 
             Assert.True(cluster.RunUntil(() => cluster.Latest.Committee.Epoch == new Epoch(1), 30 * Second), $"run {run}");
-            cluster.Submit(whole.Id, Scenario.Commands(client: 1, first: commands + 1));
+            cluster.Submit(whole.Id, SignedCommands(client: 1, first: commands + 1));
             Assert.True(cluster.RunUntil(() => whole.HasExecuted(commands + 1), 30 * Second), $"run {run}");
         }
     }
@@ -230,7 +230,7 @@ public sealed class SalvageTests
         var (named, parent) = (all[0].Replica.HighestCertified!, all[0].Committed[^1]);
         // Only r8 hears the votes, executes the block, and dies. Two others forget theirs.
         cluster.Deliver = envelope => envelope.Message is not Vote || envelope.ToNode == 8;
-        cluster.Submit(traitor, Scenario.Commands(client: 1, first: Commands + 1));
+        cluster.Submit(traitor, SignedCommands(client: 1, first: Commands + 1));
         Assert.True(cluster.RunUntil(() => all[8].HasExecuted(Commands + 1), Second));
         all[8].Crash();
         ReplaceDisk(cluster, all[6]);
@@ -246,9 +246,9 @@ public sealed class SalvageTests
         cluster.Deliver = envelope => envelope.Message is not Proposal;
         cluster.Submit(new ReplicaId(1), ModelEpochs.Create(committee, [.. committee.Members], "fast", new Salvage(view, named)));
         Assert.True(cluster.RunUntil(() => entry is not null && all[1].Status.View == view, Second));
-        var other = Block.Create(
-            committee.Chain, Epoch.Genesis, view, parent.Height.Next, parent.Time, traitor, named,
-            [Scenario.Commands(client: 1, first: Commands + 2)], []);
+        var other = DefaultBlock(
+            committee.Chain, Epoch.Genesis, view, parent.Height.Next, traitor, named,
+            [SignedCommands(client: 1, first: Commands + 2)], time: parent.Time);
         cluster.Deliver = envelope => envelope.Message is not Proposal { Block: var block } || block == other;
         var signature = cluster.Keys.Signers[traitor.Index].Sign(SignedBytes.Proposal(committee.Chain, Epoch.Genesis, view, other.Id));
         cluster.Send(traitor, new ReplicaId(1), new Proposal(other, entry, signature));
@@ -261,7 +261,7 @@ public sealed class SalvageTests
     [Fact]
     public void A_replica_that_has_executed_what_the_others_lost_stops_and_says_so()
     {
-        var cluster = Start("chained", 4);
+        var cluster = Start(DefaultProtocol, 4);
         var copies = cluster.Replicas.Select(replica => replica.Disk.Copy()).ToList();
         AssertAnswers(cluster, Commands + 1);
         cluster.Run(Second);
@@ -284,7 +284,7 @@ public sealed class SalvageTests
         });
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_restore_ends_at_the_approved_block_although_one_replica_runs_on_its_old_disk(string protocol)
     {

@@ -5,22 +5,22 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>Bugs injected into the rules are found, and their counterexamples are shrunk.</summary>
 public class ShrinkingTests
 {
-    [Theory]
-    [InlineData("commits one certificate early")]
-    [InlineData("never commits")]
-    public void A_mistake_in_the_rules_is_found_and_shrunk_to_a_short_schedule(string mistake) => AssertShrinks(mistake);
-
     [Fact]
+    public void A_mistake_in_the_rules_is_found_and_shrunk_to_a_short_schedule() => AssertShrinks("commits one certificate early");
+
+    [Theory]
     [Trait("Run", "long")]
-    public void A_cluster_that_never_votes_is_found_and_shrunk_too() => AssertShrinks("never votes");
+    [InlineData("never commits")]
+    [InlineData("never votes")]
+    public void A_mistake_that_stops_the_cluster_is_found_and_shrunk_too(string mistake) => AssertShrinks(mistake);
 
     [Fact]
     public void A_run_without_a_violation_cannot_be_shrunk() =>
-        Assert.Throws<ArgumentException>(() => Shrinking.Shrink(World.Run(Planner.Draw(1, new WorldSpec { Faults = [] }))));
+        Assert.Throws<ArgumentException>(() => Shrinking.Shrink(World.Run(Planner.Draw(1, DefaultWorld with { Faults = [] }))));
 
     private static void AssertShrinks(string mistake)
     {
-        var spec = new WorldSpec { Rules = () => Make(mistake) };
+        var spec = DefaultWorld with { Rules = () => Make(mistake) };
         var found = Enumerable.Range(1, 100).Select(seed => World.Run(Planner.Draw((ulong)seed, spec))).FirstOrDefault(result => result.Violation is not null);
         Assert.True(found is not null, mistake);
 

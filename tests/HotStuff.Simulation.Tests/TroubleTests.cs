@@ -11,7 +11,7 @@ public class TroubleTests
     {
         var cluster = Started(4);
         var laggard = cluster.Replicas[3];
-        cluster.Submit(new ReplicaId(1), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(1), SignedCommands(client: 1, first: 1));
         Assert.True(cluster.RunUntil(() => laggard.Status.UncommittedBlocks > 0, Second));
         cluster.Deliver = envelope => envelope.To != laggard.Id;
         cluster.Run(TimeSpan.FromSeconds(5));
@@ -29,11 +29,11 @@ public class TroubleTests
     public void A_leader_that_died_while_all_were_idle_is_replaced_when_the_next_command_comes(int size)
     {
         var cluster = Started(size);
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
         cluster.Run(TimeSpan.FromSeconds(5));
         var leader = cluster.Replicas.MaxBy(replica => replica.Status.View)!.Status.Leader;
         cluster.Replicas[leader.Index].Crash();
-        cluster.Submit(new ReplicaId((leader.Index + 2) % size), Commands(client: 1, first: 2));
+        cluster.Submit(new ReplicaId((leader.Index + 2) % size), SignedCommands(client: 1, first: 2));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas.Where(replica => replica.IsUp).All(replica => replica.HasExecuted(2)), 5 * Second));
     }
@@ -46,7 +46,7 @@ public class TroubleTests
         cluster.Deliver = envelope =>
             envelope.Message is not Complaint complaint || !said.Add((envelope.From, envelope.To, complaint.Statement.View));
         cluster.Replicas[1].Crash();
-        cluster.Submit(new ReplicaId(2), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(2), SignedCommands(client: 1, first: 1));
         cluster.Deliver = envelope =>
             envelope.From.Index != 1 && (envelope.Message is not Complaint complaint || !said.Add((envelope.From, envelope.To, complaint.Statement.View)));
 
@@ -67,7 +67,7 @@ public class TroubleTests
             if (envelope.Message is NextView { TimeoutCertificate: { } certificate } && leaders.LeaderOf(certificate.View.Plus(2)) == envelope.From)
                 shown.Add(envelope.From);
         };
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(1), 10 * Second));
         Assert.NotEmpty(shown);
@@ -78,7 +78,7 @@ public class TroubleTests
     {
         var cluster = Started(4);
         foreach (var replica in cluster.Replicas)
-            cluster.Submit(replica.Id, Commands(client: 1, first: 1));
+            cluster.Submit(replica.Id, SignedCommands(client: 1, first: 1));
         // Replica 2 leads the view after 1, replica 3 is dead. The others left view 1 with a certificate that 2 never saw, and complain
         // to 3 and among themselves.
         cluster.Deliver = envelope => envelope.To.Index != 2 && envelope.Message is not Proposal;
@@ -105,7 +105,7 @@ public class TroubleTests
         };
         cluster.Deliver = envelope => envelope.Message is not Proposal;
         foreach (var replica in cluster.Replicas)
-            cluster.Submit(replica.Id, Commands(client: 1, first: 1));
+            cluster.Submit(replica.Id, SignedCommands(client: 1, first: 1));
         cluster.Run(10 * Second);
 
         Assert.Equal([100, 100, 100, 150, 225, 337.5, 506.25, 759.375, 1_000], timeouts.Take(9));
@@ -114,7 +114,7 @@ public class TroubleTests
         cluster.Deliver = _ => true;
         for (var i = 2; i <= 20; i++)
         {
-            cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
             Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(i), 10 * Second));
         }
 
@@ -137,7 +137,7 @@ public class TroubleTests
         };
         for (var i = 1; i <= 40; i++)
         {
-            cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
             Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(i), 60 * Second));
         }
 
@@ -153,7 +153,7 @@ public class TroubleTests
         cluster.Run(Second);
         // Two replicas get the block and vote; the leader, whose vote would make it three, crashes before its vote is delivered.
         cluster.Deliver = envelope => envelope.Message is not Vote && (envelope.Message is not Proposal || envelope.To.Index != 0);
-        cluster.Submit(leader.Id, Commands(client: 1, first: 1));
+        cluster.Submit(leader.Id, SignedCommands(client: 1, first: 1));
         leader.Crash();
         Assert.True(cluster.RunUntil(() => cluster.Replicas[3].Status.UncommittedBlocks > 0, Second));
         cluster.Deliver = _ => true;
@@ -165,7 +165,7 @@ public class TroubleTests
         Assert.Equal(0, sent);
         Assert.Empty(cluster.Replicas[3].Committed);
 
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
         Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(1), 60 * Second));
     }
 
@@ -175,10 +175,10 @@ public class TroubleTests
         var cluster = Started(4);
         // The gateway forwarded the command only to replica 3, and the client retries at replica 3. Replica 1, the leader, is silent.
         cluster.Replicas[1].Crash();
-        cluster.Send(new ReplicaId(1), new ReplicaId(3), new Effect.PassOn(new ReplicaId(3), [Commands(client: 1, first: 1)]));
+        cluster.Send(new ReplicaId(1), new ReplicaId(3), new Effect.PassOn(new ReplicaId(3), [SignedCommands(client: 1, first: 1)]));
         cluster.Run(10 * Second);
         Assert.False(cluster.Replicas[3].HasExecuted(1));
-        cluster.Submit(new ReplicaId(3), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(3), SignedCommands(client: 1, first: 1));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas[3].HasExecuted(1), 10 * Second));
     }
@@ -187,8 +187,8 @@ public class TroubleTests
     public void A_replica_that_wants_small_blocks_does_not_get_stuck_on_a_large_segment()
     {
         var cluster = Started(4, batchCommands: 2);
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1, count: 50));
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 51, count: 2));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1, count: 50));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 51, count: 2));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas.All(replica => replica.HasExecuted(52)), Second));
     }
@@ -196,7 +196,7 @@ public class TroubleTests
     private static SimulatedCluster Started(int size, PacemakerSettings? pacemaker = null, int batchCommands = int.MaxValue)
     {
         var cluster = new SimulatedCluster(
-            size, new ReplicaOptions { Pacemaker = pacemaker ?? new PacemakerSettings(), BatchCommands = batchCommands });
+            size, DefaultOptions with { Pacemaker = pacemaker ?? new PacemakerSettings(), BatchCommands = batchCommands });
         _ = new Invariants(cluster);
         cluster.Start();
         return cluster;

@@ -31,11 +31,11 @@ public class BehaviourEffectTests
         }
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Behaving))]
     public void Every_other_behaviour_acts_often(string behaviour, string protocol) => Watch(behaviour, protocol, _ => { });
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void Forged_messages_reach_verification_and_are_rejected_for_every_reason(string protocol)
     {
@@ -47,7 +47,7 @@ public class BehaviourEffectTests
             reason => Assert.True(refused.GetValueOrDefault(reason) > Runs, $"{reason}: {refused.GetValueOrDefault(reason)}"));
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void An_equivocating_leader_shows_two_blocks_of_a_view_and_some_replicas_get_both(string protocol)
     {
@@ -63,7 +63,7 @@ public class BehaviourEffectTests
         Assert.True(twice > Runs && both > Runs, $"{twice} views with two blocks, {both} replicas that saw both");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_double_voter_sends_votes_that_contradict_its_earlier_messages(string protocol)
     {
@@ -87,7 +87,7 @@ public class BehaviourEffectTests
         Assert.True(forbidden > 10 * Runs && noticed > Runs, $"{forbidden} sent, {noticed} noticed");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_vote_withholder_sends_no_votes_even_in_its_complaints(string protocol)
     {
@@ -102,7 +102,7 @@ public class BehaviourEffectTests
         Assert.True(complaints > Runs);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_certificate_withholder_forms_no_certificates_and_views_time_out(string protocol)
     {
@@ -117,7 +117,7 @@ public class BehaviourEffectTests
         Assert.True(timeouts > Runs, $"{timeouts}");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_spammer_complains_more_than_all_others_together_and_about_views_to_come(string protocol)
     {
@@ -135,7 +135,7 @@ public class BehaviourEffectTests
         Assert.True(spam > honest && ahead > Runs, $"{spam} of the spammer, {honest} of the others, {ahead} ahead");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_stale_proposer_builds_on_certificates_that_it_knows_to_be_old(string protocol)
     {
@@ -152,7 +152,7 @@ public class BehaviourEffectTests
         Assert.True(stale > Runs / 3 && seen > Runs / 3, $"{stale} sent, {seen} received by one who knows better");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_selective_sender_leaves_somebody_out_of_its_proposals(string protocol)
     {
@@ -171,7 +171,7 @@ public class BehaviourEffectTests
         Assert.True(left > Runs / 2, $"{left}");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_slow_leader_proposes_late_in_its_views_and_some_of_its_blocks_commit(string protocol)
     {
@@ -186,7 +186,7 @@ public class BehaviourEffectTests
         Assert.True(late > Runs && committed > Runs / 2, $"{late} late, {committed} committed");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_silent_leader_never_proposes_and_its_views_time_out(string protocol)
     {
@@ -201,7 +201,7 @@ public class BehaviourEffectTests
         Assert.True(timeouts > Runs, $"{timeouts}");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_flooder_forwards_more_than_there_is_room_for_and_fills_most_of_what_is_ordered(string protocol)
     {
@@ -219,7 +219,7 @@ public class BehaviourEffectTests
         Assert.True(refused > Runs && madeUp > 10 * real, $"{refused} refused, {madeUp} made-up commands and {real} real ones ordered");
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_replayer_resends_old_messages_of_others_and_forwards_ordered_commands(string protocol)
     {
@@ -252,7 +252,7 @@ public class BehaviourEffectTests
     [Fact]
     public void Seeds_draw_every_behaviour_and_combine_different_ones_with_seven_replicas()
     {
-        var drawn = Enumerable.Range(1, 300).Select(seed => Planner.Draw((ulong)seed, new WorldSpec { Replicas = 7, Faults = ["byzantine", "improvisers"] })
+        var drawn = Enumerable.Range(1, 300).Select(seed => Planner.Draw((ulong)seed, DefaultWorld with { Replicas = 7, Faults = ["byzantine", "improvisers"] })
             .Faults.OfType<Fault.Byzantine>().ToList()).ToList();
 
         Assert.Equal(Behaviours.Names.Order(StringComparer.Ordinal), drawn.SelectMany(faults => faults).Select(fault => fault.Behaviour).Distinct().Order(StringComparer.Ordinal));

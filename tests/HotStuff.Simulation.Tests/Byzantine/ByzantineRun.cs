@@ -26,7 +26,7 @@ internal sealed class ByzantineRun
             size,
             new ReplicaOptions
             {
-                Limits = new ProtocolLimits { MaxBlockCommands = 64, SignedCommands = true },
+                Limits = DefaultOptions.Limits with { MaxBlockCommands = 64 },
                 MempoolCommands = 64,
                 Pacemaker = new PacemakerSettings
                 {

@@ -50,7 +50,7 @@ public class ExpiringBatchTests
     [Fact]
     public void Expired_batches_do_not_block_their_gateways_lane()
     {
-        var run = new DefaultCluster("chained", delayMs: 20, mempoolBytes: 3_000_000);
+        var run = new DefaultCluster(DefaultProtocol, delayMs: 20, mempoolBytes: 3_000_000);
         var usual = run.WorstHonestLatency();
         var gateway = run.Cluster.Replicas[0];
         var client = run.NewClient();

@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Consensus.Tests;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
 
@@ -13,11 +12,11 @@ public class FloodTests
     private const int BlockCommands = 100;
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
-    private static readonly ClientId Client = new(42);
+    private static readonly ClientId Client = ClientOf(42);
 
     public static TheoryData<string> Protocols => [.. Scenario.Electing];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_client_of_honest_replicas_has_at_least_two_fifths_as_many_commands_executed_as_without_the_flood(string protocol) =>
         AssertServed(protocol, 4);
@@ -39,7 +38,7 @@ public class FloodTests
     /// <summary>Returns the number of the client's commands that were executed, and their highest latency.</summary>
     private static (long Executed, TimeSpan Longest) Run(string protocol, int replicas, bool floods)
     {
-        var limits = new ProtocolLimits { MaxBlockCommands = BlockCommands };
+        var limits = DefaultOptions.Limits with { MaxBlockCommands = BlockCommands };
         var options = new ReplicaOptions { Limits = limits, MempoolCommands = 20 * BlockCommands };
         var cluster = new SimulatedCluster(replicas, options, protocol: protocol, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);
@@ -60,7 +59,7 @@ public class FloodTests
         {
             cluster.Run(TimeSpan.FromMilliseconds(random.NextDouble() * 5));
             var since = cluster.Now;
-            var command = CommandSegment.Create(Client, ++given, [KeyValueCommand.Increment("count"u8, 1)]);
+            var command = SignedCommands(client: 42, ++given);
             for (var gateway = 0; cluster.Now < end && !HasExecuted(); gateway++)
             {
                 cluster.Submit(honest[gateway % honest.Count].Id, command);
@@ -78,15 +77,14 @@ public class FloodTests
     /// <summary>Two blocks of commands each millisecond, each segment as large as a block.</summary>
     private static void Flood(SimulatedCluster cluster, SimulatedReplica flooder, List<SimulatedReplica> honest)
     {
-        var client = new ClientId((UInt128)(flooder.Node + 1) << 64);
+        var client = (flooder.Node + 1) * 1_000_000;
         Again();
 
         void Again()
         {
             for (var i = 0; i < 2; i++)
             {
-                client = new ClientId(client.Value + 1);
-                var segment = CommandSegment.Create(client, 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, BlockCommands)]);
+                var segment = EmptyCommands(++client, BlockCommands);
                 foreach (var replica in honest)
                     cluster.Send(flooder.Id, replica.Id, new Effect.PassOn(replica.Id, [segment]));
             }

@@ -8,13 +8,13 @@ public class HostileBlockTests
     [Fact]
     public void A_block_that_suspends_everybody_is_rejected_and_later_commands_still_commit()
     {
-        var cluster = new SimulatedCluster(4, leaders: committee => new Reputation(committee));
+        var cluster = new SimulatedCluster(4, DefaultOptions, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);
         var leader = new ReplicaId(1);
         foreach (var replica in cluster.Replicas.Where(replica => replica.Id != leader))
             replica.Start();
         var chain = cluster.Keys.Committee.Chain;
-        var block = Block.Create(
+        var block = DefaultBlock(
             chain,
             Epoch.Genesis,
             new View(1),
@@ -30,7 +30,7 @@ public class HostileBlockTests
         cluster.Run(TimeSpan.FromMilliseconds(2));
         Assert.Equal(1, cluster.Replicas[0].Refusals[Refusal.WrongSuspensions]);
 
-        cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
 
         Assert.True(cluster.RunUntil(() => cluster.Replicas[0].HasExecuted(1), 30 * Second));
     }

@@ -8,7 +8,7 @@ public class HostileClientTests
 {
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_client_that_keeps_signing_a_waiting_batch_delays_nobody(string protocol)
     {
@@ -27,7 +27,7 @@ public class HostileClientTests
         Assert.InRange(run.WorstHonestLatency(), TimeSpan.Zero, 2 * usual);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void Commands_overtake_the_backlog_of_a_flooding_client(string protocol)
     {
@@ -47,7 +47,7 @@ public class HostileClientTests
     [Fact]
     public void One_client_cannot_take_all_of_a_gateways_mempool()
     {
-        var run = new DefaultCluster("chained", delayMs: 1);
+        var run = new DefaultCluster(DefaultProtocol, delayMs: 1);
         var mempool = new Mempool(maxCommands: 100, maxBytes: 1_000_000);
         var flooder = run.NewClient();
 

@@ -43,7 +43,7 @@ public class HostileLaneTests
         Assert.InRange(run.WorstHonestLatency(), TimeSpan.Zero, 2 * usual);
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void A_lane_that_leaves_out_a_needed_voter_cannot_slow_every_view(string protocol)
     {
@@ -65,7 +65,7 @@ public class HostileLaneTests
     [Fact]
     public void A_proposal_that_can_never_be_completed_does_not_delay_catching_up()
     {
-        var run = new DefaultCluster("chained", delayMs: 1);
+        var run = new DefaultCluster(DefaultProtocol, delayMs: 1);
         var victim = run.Cluster.Replicas[2];
         run.Cluster.Deliver = sent => sent.ToNode != 2;
         run.WorstHonestLatency();
@@ -87,7 +87,7 @@ public class HostileLaneTests
     [Fact]
     public void Batches_that_keep_leaders_waiting_do_not_stretch_timeouts()
     {
-        var run = new DefaultCluster("chained", delayMs: 10);
+        var run = new DefaultCluster(DefaultProtocol, delayMs: 10);
         var longest = TimeSpan.Zero;
         run.Cluster.Doing += (_, effect) =>
         {

@@ -7,7 +7,7 @@ public class LaggardTests
 {
     private static readonly ReplicaId Laggard = new(3);
 
-    private readonly SimulatedCluster _cluster = new(4, protocol: "basic");
+    private readonly SimulatedCluster _cluster = new(4, DefaultOptions, protocol: "basic");
 
     private ChainId Chain => _cluster.Keys.Committee.Chain;
 
@@ -15,7 +15,7 @@ public class LaggardTests
     public void A_complaint_with_a_certificate_of_an_earlier_phase_is_answered_with_the_later_certificate()
     {
         // The laggard left view 1 with a timeout certificate, and knows that its block is pre-committed; replica 0 knows that it is committed.
-        var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(1), Block.GenesisCertificate(Chain), []);
+        var block = DefaultBlock(Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(1), Block.GenesisCertificate(Chain), []);
         var committed = Certificate(new VoteStatement(Epoch.Genesis, new View(1), block.Id, Phase.Commit));
         var preCommitted = Certificate(new VoteStatement(Epoch.Genesis, new View(1), block.Id, Phase.PreCommit));
         var gaveUp = new ComplaintStatement(Epoch.Genesis, new View(1));

@@ -118,6 +118,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void One_wrong_answer_is_found_in_a_history_of_a_hundred_thousand_commands_on_one_key()
     {
         // Each command overlaps the three before it and the three after it.

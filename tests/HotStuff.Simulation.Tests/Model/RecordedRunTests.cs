@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
-using HotStuff.Consensus.Tests;
 using HotStuff.Storage;
 
 namespace HotStuff.Simulation.Tests;
@@ -25,7 +24,7 @@ public sealed class RecordedRunTests : IDisposable
         Assert.Equal(run, RecordedRun.Replay([.. files.Reverse()]));
     }
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void The_model_accepts_the_steps_of_a_replica_that_was_killed_before_it_recorded_its_last_write(string protocol) =>
         AssertHasSteps(protocol, apart: 1);
@@ -60,7 +59,7 @@ public sealed class RecordedRunTests : IDisposable
     [Fact]
     public void The_steps_of_f_replicas_may_be_missing()
     {
-        var files = Record("chained");
+        var files = Record(DefaultProtocol);
         Assert.Null(RecordedRun.Replay([.. files.Skip(1)]).Refusal);
         var refused = Assert.Throws<InvalidDataException>(() => RecordedRun.Replay([.. files.Skip(2)]));
         Assert.Equal("no steps of r0, r1; of 4 replicas 1 may be missing", refused.Message);
@@ -69,7 +68,7 @@ public sealed class RecordedRunTests : IDisposable
     [Fact]
     public void A_vote_that_is_in_no_record_is_refused()
     {
-        var files = Record("chained");
+        var files = Record(DefaultProtocol);
         var lines = File.ReadAllLines(files[2]).ToList();
         var vote = lines.FindIndex(30, line => line.Contains("\"voted\"", StringComparison.Ordinal));
         lines.RemoveAt(lines.FindLastIndex(vote, line => line.Contains("\"wrote\"", StringComparison.Ordinal)));
@@ -94,7 +93,7 @@ public sealed class RecordedRunTests : IDisposable
     [Fact]
     public void A_partial_line_is_accepted_only_where_a_kill_can_leave_it()
     {
-        var files = Record("chained");
+        var files = Record(DefaultProtocol);
         var steps = RecordedRun.Replay(files).Steps;
         File.AppendAllText(files[0], "{\"step\":\"vo");
         Assert.Equal(steps, RecordedRun.Replay(files).Steps);
@@ -105,7 +104,7 @@ public sealed class RecordedRunTests : IDisposable
     /// <summary>Four replicas, of which the first leader dies after some milliseconds and comes back.</summary>
     private string[] Record(string protocol, double crash = 49.9)
     {
-        var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
+        var cluster = new SimulatedCluster(4, DefaultOptions with { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
         var lines = cluster.Replicas.Select(_ => new List<string>()).ToArray();
         cluster.Observe += (replica, happened, _) =>
         {
@@ -117,7 +116,7 @@ public sealed class RecordedRunTests : IDisposable
         cluster.Start();
         for (var i = 1; i <= 20; i++)
         {
-            cluster.Submit(new ReplicaId(3), Scenario.Commands(client: 1, first: i));
+            cluster.Submit(new ReplicaId(3), SignedCommands(client: 1, first: i));
             var before = crash - (10 * (i - 1));
             if (before is >= 0 and < 10)
             {

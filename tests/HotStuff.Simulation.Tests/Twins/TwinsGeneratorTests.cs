@@ -5,6 +5,7 @@ namespace HotStuff.Simulation.Tests;
 public class TwinsGeneratorTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public void The_exhaustive_set_has_as_many_scenarios_as_the_documentation_says()
     {
         Assert.Equal((81_714, 37_892, 37_892), (TwinsGenerator.Wide().Count(), TwinsGenerator.AfterCalm(1).Count(), TwinsGenerator.AfterCalm(2).Count()));
@@ -14,6 +15,7 @@ public class TwinsGeneratorTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void Of_each_class_of_scenarios_that_differ_in_names_exactly_one_is_in_the_set()
     {
         var set = TwinsGenerator.Wide().Select(scenario => scenario.ToString()).ToHashSet(StringComparer.Ordinal);

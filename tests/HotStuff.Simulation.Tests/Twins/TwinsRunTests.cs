@@ -12,7 +12,7 @@ public class TwinsRunTests
 
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void No_scenario_of_a_small_share_of_the_exhaustive_set_breaks_anything(string protocol) =>
         AssertHolds(protocol, SmallShare, 162);
@@ -32,7 +32,7 @@ public class TwinsRunTests
             TwinsGenerator.Sampled(7, 2, rounds: 6, seed: 1).Take(250).Select(scenario => TwinsRun.Run(scenario, protocol)),
             result => result.Violation is not null);
 
-    [Theory]
+    [VariantTheory]
     [MemberData(nameof(Protocols))]
     public void Twins_break_nothing_while_the_epoch_changes(string protocol) => AssertHoldsWithChange(protocol, 4 * SmallShare, 10);
 
@@ -42,14 +42,17 @@ public class TwinsRunTests
     public void More_twins_break_nothing_while_the_epoch_changes(string protocol) => AssertHoldsWithChange(protocol, 4 * Share, 100);
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_replica_that_votes_against_its_lock_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(2), new BrokenRules(new ChainedRules(), "chained") { VotesForAll = true });
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_replica_that_never_locks_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(2), new BrokenRules(new ChainedRules(), "chained") { LockOf = new NoLock() });
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_commit_after_two_certified_blocks_instead_of_three_is_detected_in_chained() =>
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new ChainedRules(), "hotstuff2") { CommitOf = new HotStuff2Rules() });
 
@@ -58,6 +61,7 @@ public class TwinsRunTests
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new HotStuff2Rules(), "hotstuff2") { VotesForAll = true });
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_lock_that_lags_by_a_block_is_detected_in_hotstuff2() =>
         IsFoundIn(TwinsGenerator.AfterCalm(1), new BrokenRules(new HotStuff2Rules(), "hotstuff2") { LockOf = new ChainedRules() });
 

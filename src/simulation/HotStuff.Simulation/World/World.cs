@@ -102,6 +102,9 @@ public sealed class World
         return result;
     }
 
+    /// <summary>Runs a plan. <paramref name="watch"/> receives the cluster before it starts.</summary>
+    internal static WorldResult Run(WorldPlan plan, Action<SimulatedCluster> watch) => Run(plan, traced: false, watch, out _);
+
     /// <summary>Submits a client's batch to a gateway, which responds from its client table or orders the batch.</summary>
     internal void Submit(SimulatedReplica gateway, CommandSegment segment, bool isRetry)
     {

@@ -26,8 +26,8 @@ public sealed record WorldSpec
     /// <summary>Whether replicas disseminate every batch, whatever threshold the seed draws.</summary>
     internal bool Lanes { get; init; }
 
-    /// <summary>The chain's <see cref="ProtocolLimits.TypedFormat"/>, which decides whether old blocks get votes.</summary>
-    internal int TypedFormat { get; init; } = 1;
+    /// <summary>The chain's limits and formats. A seed that draws settings also draws the block version.</summary>
+    internal ProtocolLimits Limits { get; init; } = WorldPlan.Options.Limits;
 
     /// <summary>Custom protocol rules, to test which bugs the simulator finds.</summary>
     public Func<IProtocolRules>? Rules { get; init; }
@@ -75,7 +75,7 @@ public sealed record WorldPlan(
     {
         get
         {
-            var options = Options with { Limits = Options.Limits with { TypedFormat = Spec.TypedFormat } };
+            var options = Options with { Limits = Spec.Limits };
             if (Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { MaxTimeout: var longest })
                 options = options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } };
             if (Faults.OfType<Fault.Settings>().FirstOrDefault() is { } drawn)
