@@ -27,13 +27,15 @@ internal static class AllMutants
     public static IEnumerable<string> Misfits => MutantCompiler.Fit([.. Named.Select(mutant => mutant.Changes)]).Misfits.Values;
 
     /// <summary>See <see cref="Hunter.Run"/>.</summary>
-    public static string? Run(string mutant, string hunt) => ByName[mutant].Ground.Value.Run(ByName[mutant].Number, hunt);
+    public static string? Run(string mutant, string hunt, int firstSeed) =>
+        ByName[mutant].Ground.Value.Run(ByName[mutant].Number, hunt, firstSeed);
 
     /// <summary>See <see cref="Hunter.Replay"/>.</summary>
-    public static string? Replay(string mutant, string hunt) => ByName[mutant].Ground.Value.Replay(ByName[mutant].Number, hunt);
+    public static string? Replay(string mutant, string hunt, int firstSeed) =>
+        ByName[mutant].Ground.Value.Replay(ByName[mutant].Number, hunt, firstSeed);
 
     /// <summary>Runs a hunt on the assembly with the protocol's mutants, with no mutant active.</summary>
-    public static string? RunWithout(string hunt) => ByName[LockMutations.Mutants[0].Name].Ground.Value.Run(0, hunt);
+    public static string? RunWithout(string hunt) => ByName[LockMutations.Mutants[0].Name].Ground.Value.Run(0, hunt, firstSeed: 0);
 
     private static IEnumerable<KeyValuePair<string, Compiled>> Together(
         IGrouping<string, (string Name, IReadOnlyList<Change> Changes)> project)

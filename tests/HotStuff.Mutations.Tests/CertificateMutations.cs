@@ -109,7 +109,7 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
                     return
             """,
             ["turmoil chained forge", "turmoil hotstuff2 forge", "turmoil basic forge"],
-            ["Authentic"]),
+            ["Authentic"]) { FirstSeed = 57 },
         new(
             "votes are not bound to the phase",
             Signed,

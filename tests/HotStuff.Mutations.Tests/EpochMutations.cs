@@ -43,7 +43,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             """,
             "EndEpoch();",
             ["worlds chained"],
-            ["OneEpochAtATime", "NeverThrows"]),
+            ["OneEpochAtATime", "NeverThrows"]) { FirstSeed = 61 },
         new(
             "the signature on an epoch's end is not resent",
             Epochs,

@@ -7,8 +7,8 @@ namespace HotStuff.Mutations.Tests;
 internal sealed class HuntingGround
 {
     private readonly IReadOnlyDictionary<int, string> _misfits;
-    private readonly Func<int, string, string?> _run;
-    private readonly Func<int, string, string?> _replay;
+    private readonly Func<int, string, int, string?> _run;
+    private readonly Func<int, string, int, string?> _replay;
 
     /// <param name="changed">The mutated assemblies.</param>
     /// <param name="built">The paths of the other assemblies, by name.</param>
@@ -24,15 +24,15 @@ internal sealed class HuntingGround
         _run = Find(nameof(Hunter.Run));
         _replay = Find(nameof(Hunter.Replay));
 
-        Func<int, string, string?> Find(string method) =>
-            hunter.GetMethod(method, BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Func<int, string, string?>>();
+        Func<int, string, int, string?> Find(string method) =>
+            hunter.GetMethod(method, BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Func<int, string, int, string?>>();
     }
 
     /// <summary>See <see cref="Hunter.Run"/>.</summary>
-    public string? Run(int mutant, string hunt) => _run(Fitting(mutant), hunt);
+    public string? Run(int mutant, string hunt, int firstSeed) => _run(Fitting(mutant), hunt, firstSeed);
 
     /// <summary>See <see cref="Hunter.Replay"/>.</summary>
-    public string? Replay(int mutant, string hunt) => _replay(Fitting(mutant), hunt);
+    public string? Replay(int mutant, string hunt, int firstSeed) => _replay(Fitting(mutant), hunt, firstSeed);
 
     private int Fitting(int mutant) => _misfits.TryGetValue(mutant, out var why) ? throw new InvalidOperationException(why) : mutant;
 

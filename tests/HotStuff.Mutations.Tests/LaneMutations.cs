@@ -33,12 +33,12 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
                     "_lanes.Find(waiting.Segment).Where(entry => entry.ValidUntil == waiting.Segment.ValidUntil).ToList()"),
             ],
             ["worlds of clients that sign again"],
-            ["EventualCommit"]),
+            ["EventualCommit"]) { FirstSeed = 25 },
         new(
             "any lane delays a batch",
             [.. RestartedWaitBlocksQueue, new(Router, "waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin", "origin < 0")],
             ["worlds of improvisers"],
-            ["EventualCommit"]),
+            ["EventualCommit"]) { FirstSeed = 3773 },
         new(
             "missing parts of a compact block are not requested",
             Assembler,

@@ -25,8 +25,8 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             Reservations,
             "last == _reserved ? last.Previous : last;",
             "Record.LastProposal.Value.Block == SafetyRecord.AnyBlock ? last.Previous : last;",
-            ["turmoil chained mixed", "turmoil hotstuff2 mixed", "turmoil basic mixed"],
-            ["ProposalsMonotone"]),
+            ["turmoil hotstuff2 mixed", "turmoil chained mixed", "turmoil basic mixed"],
+            ["ProposalsMonotone"]) { FirstSeed = 66 },
         new(
             "every replica proposes",
             Proposals,

@@ -56,7 +56,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             "_outbox.StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);",
             "",
             ["worlds chained"],
-            ["EventualCommit", "ViewSync", "SameState"]),
+            ["EventualCommit", "ViewSync", "SameState"]) { FirstSeed = 5 },
         new(
             "complaints go only to the next leader",
             Pacemaker,
@@ -77,7 +77,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             "if (view < _pacemaker.View || complaint.HighQc.Step < _safety.HighQc.Step)",
             "if (false)",
             ["worlds chained"],
-            ["EventualCommit", "ViewSync", "SameState"]) { IsWithoutRelay = true },
+            ["EventualCommit", "ViewSync", "SameState"]) { IsWithoutRelay = true, FirstSeed = 54 },
         new(
             "basic: certificates within a view are not broadcast",
             Certificates,
@@ -217,14 +217,14 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             "_mempool.Remove(block);",
             "_ = block;",
             ["worlds chained"],
-            ["EventualCommit", "SameState", "BoundedState"]),
+            ["EventualCommit", "SameState", "BoundedState"]) { FirstSeed = 11 },
         new(
             "the last timeout certificate replaces a higher one",
             Safety,
             "if (HighTc is null || certificate.View > HighTc.View)",
             "if (true)",
             ["worlds chained"],
-            ["EventualCommit", "ViewSync", "SameState"]),
+            ["EventualCommit", "ViewSync", "SameState"]) { FirstSeed = 12 },
         new(
             "pending commands are not forwarded",
             "src/HotStuff.Consensus/Commands/Forwarding.cs",

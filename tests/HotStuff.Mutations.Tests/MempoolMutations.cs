@@ -67,7 +67,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             "queue.Add(copy); _byExpiry.Add(copy);",
             "queue.Add(copy); if (batch.Copies.Count == 1) _byExpiry.Add(copy);",
             ["worlds of conflicting batches"],
-            ["OnlyWhatWasGiven"]),
+            ["OnlyWhatWasGiven"]) { FirstSeed = 38 },
         new(
             "a new command is not forwarded to the next leader",
             "src/HotStuff.Consensus/Commands/Forwarding.cs",

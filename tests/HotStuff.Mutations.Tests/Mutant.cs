@@ -15,6 +15,9 @@ public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, strin
     /// </summary>
     public bool IsWithoutRelay { get; init; }
 
+    /// <summary>A seed that has found the mutant, as the test's output says. Hunts begin there, so an outdated one only costs time.</summary>
+    public int FirstSeed { get; init; }
+
     /// <summary>All source changes of this mutant.</summary>
     public IReadOnlyList<Change> AllChanges => IsWithoutRelay ? [.. Changes, Relay] : Changes;
 

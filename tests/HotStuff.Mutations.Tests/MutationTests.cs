@@ -19,7 +19,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
         var mutant = mutants.Single(mutant => mutant.Name == name);
         foreach (var hunt in mutant.Hunts)
         {
-            if (AllMutants.Run(name, hunt) is not { } found)
+            if (AllMutants.Run(name, hunt, mutant.FirstSeed) is not { } found)
                 continue;
             output.WriteLine($"{hunt}: {found}");
             Assert.Contains(mutant.Finds, invariant => found.StartsWith(invariant + ":", StringComparison.Ordinal));
@@ -33,7 +33,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
     protected void Refuse(string name)
     {
         var mutant = mutants.Single(mutant => mutant.Name == name);
-        var refusal = mutant.Hunts.Select(hunt => AllMutants.Replay(name, hunt)).FirstOrDefault(found => found is not null);
+        var refusal = mutant.Hunts.Select(hunt => AllMutants.Replay(name, hunt, mutant.FirstSeed)).FirstOrDefault(found => found is not null);
         output.WriteLine(refusal);
         Assert.NotNull(refusal);
     }

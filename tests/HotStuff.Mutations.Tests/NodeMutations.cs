@@ -22,21 +22,21 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
                 new("src/HotStuff.Consensus/Replica.Epochs.cs", "root.Epoch == Epoch", "root.Epoch <= Epoch"),
             ],
             ["member: old checkpoints"],
-            ["OneHistory", "Recovers"]),
+            ["OneHistory", "Recovers"]) { FirstSeed = 107 },
         new(
             "sessions outlast a restore",
             "src/HotStuff.StateMachine/Execution/ClientTable.cs",
             "_limits.History > 0 &&",
             "_limits.History < 0 &&",
             ["member: old batches"],
-            ["OneHistory"]),
+            ["OneHistory"]) { FirstSeed = 141 },
         new(
             "an old disk extends the restored history",
             "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
             "block) => view < Salvage.FirstView",
             "block) => view < View.Genesis",
             ["member: old disk"],
-            ["OneHistory"]),
+            ["OneHistory"]) { FirstSeed = 68 },
         new(
             "one key may fill the consensus port",
             [
@@ -47,8 +47,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
                     "if (Count >= MaxConnections) return secured.Stream!.DisposeAsync().AsTask();"),
             ],
             ["member: connections"],
-            ["Recovers"]),
-        new("one approval invites new replicas", [OneApprovalInvites], ["member: guests"], ["Bounded"]),
+            ["Recovers"]) { FirstSeed = 21 },
+        new("one approval invites new replicas", [OneApprovalInvites], ["member: guests"], ["Bounded"]) { FirstSeed = 59 },
         new(
             "the notice of an invited key outlasts that key",
             [
@@ -57,7 +57,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
                 new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
-            ["Recovers"]),
+            ["Recovers"]) { FirstSeed = 109 },
         new(
             "one replica's claim decides the chain's height",
             "src/HotStuff.Client/ChainStatus.cs",
@@ -85,21 +85,21 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "await RequireReachedAsync(cancellation);",
             "await Task.CompletedTask;",
             ["nodes: none"],
-            ["Recovers"]),
+            ["Recovers"]) { FirstSeed = 21 },
         new(
             "one replica's claim hides from a watch that it is above the chain's height",
             "src/HotStuff.Client/KeyValueWatch.cs",
             "client is not IKnownEpochs { HasSignedCommands: true }",
             "client is not null",
             ["nodes: liars,reconfigure"],
-            ["Recovers"]),
+            ["Recovers"]) { FirstSeed = 22 },
         new(
             "a subscriber above the chain's last change is not told",
             Journal,
             "if (request.After > clock.LastChange) return AnswerKind.NoSuchChange;",
             "",
             ["nodes: none"],
-            ["Recovers"]),
+            ["Recovers"]) { FirstSeed = 5 },
         new(
             "a subscriber of another history is not told",
             Journal,
@@ -134,7 +134,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "AddTimer(at < latest ? at : latest, command)",
             "AddTimer(at, command)",
             ["nodes: none"],
-            ["Linearizable"]),
+            ["Linearizable"]) { FirstSeed = 24 },
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

@@ -174,7 +174,7 @@ public sealed class RedundantRuleTests
         var rule = Rules.Single(rule => rule.Name == name);
         foreach (var hunt in rule.Hunts)
         {
-            var found = AllMutants.Run(rule.Name, hunt);
+            var found = AllMutants.Run(rule.Name, hunt, firstSeed: 0);
             Assert.True(found is null, $"{hunt} finds {found}");
         }
     }

@@ -20,7 +20,7 @@ public sealed class SyncMutations(ITestOutputHelper output) : MutationTests(outp
                 new Change(CatchUp, "if (!_downloader.IsScarce)", "if (true)"),
             ],
             ["worlds of lying peers"],
-            ["CatchUp", "EventualCommit"]),
+            ["CatchUp", "EventualCommit"]) { FirstSeed = 545 },
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

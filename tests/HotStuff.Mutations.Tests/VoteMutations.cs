@@ -42,7 +42,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
                 new(Proposals, "if (block.View < _pacemaker.View)", "if (false)"),
             ],
             ["worlds chained"],
-            ["EventualCommit"]),
+            ["EventualCommit"]) { FirstSeed = 15 },
         new(
             "a vote after the complaint",
             Safety,
@@ -56,7 +56,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "block.Time > Now + (tolerances * options.ClockTolerance)",
             "false",
             ["worlds chained"],
-            ["TimeGoesOn"]),
+            ["TimeGoesOn"]) { FirstSeed = 2 },
         new(
             "block time goes backwards",
             "src/HotStuff.Consensus/Tree/BlockTree.cs",
@@ -139,7 +139,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "new Effect.Persist(safety.Record, block)",
             "new Effect.Persist(safety.Record with { HighQc = Consensus.Block.GenesisCertificate(committee.Chain) }, block)",
             ["worlds chained"],
-            ["EventualCommit", "ViewSync", "SameState", "VotesMonotone", "LockMonotone", "RecordBeforeVote"]),
+            ["EventualCommit", "ViewSync", "SameState", "VotesMonotone", "LockMonotone", "RecordBeforeVote"]) { FirstSeed = 41 },
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

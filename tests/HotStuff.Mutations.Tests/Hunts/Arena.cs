@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.Simulation;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
@@ -25,7 +24,7 @@ internal sealed class Arena
     public static TimeSpan Second { get; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Short timeouts, so that much happens in little time.</summary>
-    public static ReplicaOptions Quick { get; } = new()
+    public static ReplicaOptions Quick { get; } = DefaultOptions with
     {
         Pacemaker = new PacemakerSettings
         {
@@ -50,7 +49,7 @@ internal sealed class Arena
     /// <summary>Submits the client's next command to the given gateways or, if none is given, to all that are up.</summary>
     public void Submit(params int[] gateways)
     {
-        _sent.Add(CommandSegment.Create(new ClientId(1), _sent.Count + 1, [KeyValueCommand.Increment("n"u8, 1)]));
+        _sent.Add(SignedCommands(client: 1, first: _sent.Count + 1));
         Send(_sent[^1], gateways);
     }
 

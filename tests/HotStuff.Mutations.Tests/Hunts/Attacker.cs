@@ -11,7 +11,7 @@ namespace HotStuff.Mutations.Tests;
 internal sealed class Attacker : IBehaviour
 {
     private readonly Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> _instead;
-    private readonly Dictionary<BlockId, Height> _heights = [];
+    private readonly Dictionary<BlockId, Block> _blocks = [];
 
     private Attacker(Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> instead) => _instead = instead;
 
@@ -52,8 +52,9 @@ internal sealed class Attacker : IBehaviour
     {
         if (effect is not Effect.Broadcast { Message: Proposal { EntryCertificate: null, Block: var block } })
             return [effect];
-        var higher = Block.Create(
-            self.Committee.Chain, block.Epoch, block.View, block.Height.Next, block.Proposer, block.Justify, block.Segments, block.Suspensions);
+        var higher = DefaultBlock(
+            self.Committee.Chain, block.Epoch, block.View, block.Height.Next, block.Proposer, block.Justify, block.Segments, block.Suspensions,
+            block.Time);
         return [new Effect.Broadcast(Propose(self, higher))];
     });
 
@@ -66,7 +67,7 @@ internal sealed class Attacker : IBehaviour
         var arena = Start(protocol, 1, (_, self, effect) =>
         {
             if (effect is Effect.Broadcast { Message: Proposal { Block: { View.Number: 1 } block } })
-                second = Propose(self, Block.Create(self.Committee.Chain, block.Epoch, block.View, block.Height, block.Proposer, block.Justify, []));
+                second = Propose(self, DefaultBlock(self.Committee.Chain, block.Epoch, block.View, block.Height, block.Proposer, block.Justify, []));
             return [effect];
         });
         arena.Submit();
@@ -86,7 +87,7 @@ internal sealed class Attacker : IBehaviour
     public IEnumerable<Effect> Instead(ByzantineContext self, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         if (happened is ReplicaEvent.ProposalReceived { Proposal.Value.Block: var block })
-            _heights[block.Id] = block.Height;
+            _blocks[block.Id] = block;
         return effects.SelectMany(effect => _instead(this, self, effect));
     }
 
@@ -115,8 +116,9 @@ internal sealed class Attacker : IBehaviour
     private Block Child(ByzantineContext self, View view)
     {
         var justify = self.Replica.Record.HighQc;
-        return Block.Create(
-            self.Committee.Chain, self.Committee.Epoch, view, _heights.GetValueOrDefault(justify.Block).Next, self.Signer.Replica, justify, []);
+        var parent = _blocks.GetValueOrDefault(justify.Block) ?? Block.Genesis(self.Committee.Chain);
+        return DefaultBlock(
+            self.Committee.Chain, self.Committee.Epoch, view, parent.Height.Next, self.Signer.Replica, justify, [], time: parent.Time);
     }
 
     private static Vote Vote(ByzantineContext self, VoteStatement statement) =>

@@ -17,7 +17,7 @@ internal static class Exclusions
         foreach (var replica in cluster.Replicas.Where(replica => replica.Id != leader))
             replica.Start();
         var chain = cluster.Keys.Committee.Chain;
-        var block = Block.Create(
+        var block = DefaultBlock(
             chain,
             Epoch.Genesis,
             new View(1),
@@ -29,7 +29,7 @@ internal static class Exclusions
         var signature = cluster.Keys.Signers[leader.Index].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id));
         cluster.Send(leader, new ReplicaId(0), new Proposal(block, null, signature));
         cluster.Run(Arena.Ms(5));
-        cluster.Submit(new ReplicaId(0), CommandSegment.Create(new ClientId(1), 1, [ReadOnlyMemory<byte>.Empty]));
+        cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
         if (!cluster.RunUntil(() => cluster.Replicas[0].State.CommandsExecuted > 0, 20 * Arena.Second))
             throw new InvariantBrokenException("EventualCommit", "nobody leads any more");
     }

@@ -24,14 +24,14 @@ internal static class Floods
     private static void Room()
     {
         var mempool = Flooded();
-        Require(mempool.Add(Commands(1, 1), forwardedBy: null), "own clients have no room");
-        Require(mempool.Add(Commands(2, 1), new ReplicaId(1)), "another peer has no room");
+        Require(mempool.Add(EmptyCommands(1, 1), forwardedBy: null), "own clients have no room");
+        Require(mempool.Add(EmptyCommands(2, 1), new ReplicaId(1)), "another peer has no room");
     }
 
     private static void SharesOfBlock()
     {
         var mempool = Flooded();
-        var (own, forwarded) = (Commands(1, 1), Commands(2, 1));
+        var (own, forwarded) = (EmptyCommands(1, 1), EmptyCommands(2, 1));
         mempool.Add(own, forwardedBy: null);
         mempool.Add(forwarded, new ReplicaId(1));
         for (var proposals = 0; proposals < 20; proposals++)
@@ -45,7 +45,7 @@ internal static class Floods
     private static void Capture()
     {
         var mempool = Flooded(room: 1);
-        var command = Commands(1, 1);
+        var command = EmptyCommands(1, 1);
         mempool.Add(command, Flooder);
         mempool.Add(command, forwardedBy: null);
         Require(mempool.Pick(Nothing, 4, 10_000, 0).Contains(command), "the client's command waits for the flooder's");
@@ -54,7 +54,7 @@ internal static class Floods
     private static void LargeCommand()
     {
         var mempool = Flooded();
-        var large = Commands(1, 4);
+        var large = EmptyCommands(1, 4);
         mempool.Add(large, new ReplicaId(1));
         var isPicked = Enumerable.Range(0, 20).Any(proposals => mempool.Pick(Nothing, 4, 10_000, proposals).Contains(large));
         Require(isPicked, "20 blocks had no room for the large segment");
@@ -73,7 +73,7 @@ internal static class Floods
         arena.RequireCommit(20 * Arena.Second);
         arena.Run(Arena.Second);
         var victim = arena.Honest.First(replica => replica.Id != replica.Replica.NextProposer);
-        arena.Cluster.Send(Flooder, victim.Id, new Effect.PassOn(victim.Id, [Commands(100, 1)]));
+        arena.Cluster.Send(Flooder, victim.Id, new Effect.PassOn(victim.Id, [EmptyCommands(100, 1)]));
         arena.Run(Arena.Second);
         if (victim.State.CommandsExecuted < 2)
             throw new InvariantBrokenException("EventualCommit", $"{victim.Id} knows of a command that no leader knows");
@@ -84,7 +84,7 @@ internal static class Floods
     {
         var mempool = new Mempool(new MempoolBounds(OwnCommands: 10, OwnBytes: 10_000, PeerCommands: 10, PeerBytes: 10_000));
         for (var i = room; i < (room > 0 ? 10 : 20); i++)
-            mempool.Add(Commands(100 + i, 1), Flooder);
+            mempool.Add(EmptyCommands(100 + i, 1), Flooder);
         return mempool;
     }
 
@@ -93,7 +93,4 @@ internal static class Floods
         if (!holds)
             throw new InvariantBrokenException("FairShare", otherwise);
     }
-
-    private static CommandSegment Commands(int client, int count) =>
-        CommandSegment.Create(new ClientId((UInt128)client), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, count)]);
 }

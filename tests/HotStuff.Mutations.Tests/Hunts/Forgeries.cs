@@ -30,10 +30,10 @@ internal sealed class Forgeries
     private QuorumCertificate Genesis => Block.GenesisCertificate(Chain);
 
     /// <summary>With the simulator's signatures.</summary>
-    public static void Model() => new Forgeries(SimulatedKeys.Model(4), bitmap: false).Run();
+    public static void Model() => new Forgeries(SimulatedKeys.Model(4, signedCommands: true), bitmap: false).Run();
 
     /// <summary>With real signatures.</summary>
-    public static void Ed25519() => new Forgeries(SimulatedKeys.Real(4), bitmap: true).Run();
+    public static void Ed25519() => new Forgeries(SimulatedKeys.Real(4, signedCommands: true), bitmap: true).Run();
 
     /// <summary>
     /// A peer responds to a request for a certified block with another block, or with the right block and a wrong parent.
@@ -44,12 +44,12 @@ internal sealed class Forgeries
         var forged = Child(chain, 1);
         var certified = new BlockId(Digest.Of("certified"u8));
         var justify = new QuorumCertificate(new VoteStatement(Epoch.Genesis, forged.View, certified, Phase.Generic), Signature.None);
-        var head = Block.Create(chain, Epoch.Genesis, new View(2), new Height(2), Forger, justify, []);
+        var head = DefaultBlock(chain, Epoch.Genesis, new View(2), new Height(2), Forger, justify, []);
         if (MessageVerifier.VerifyChain(certified, [forged]) is not null || MessageVerifier.VerifyChain(head.Id, [head, forged]) is not null)
             throw new InvariantBrokenException("Authentic", "a block passes for another that is certified");
     }
 
-    private static Block Child(ChainId chain, long view) => Block.Create(
+    private static Block Child(ChainId chain, long view) => DefaultBlock(
         chain, Epoch.Genesis, new View(view), new Height(1), Forger, Block.GenesisCertificate(chain), []);
 
     private void Run()
@@ -91,7 +91,7 @@ internal sealed class Forgeries
 
             foreach (var share in Shares(other, statement => SignedBytes.Complaint(statement.Chain, complaint with { Epoch = statement.Epoch })))
                 Send(new Complaint(complaint, share, Genesis, null, null));
-            var block = Block.Create(Chain, Epoch.Genesis, new View(other.Index + 4), new Height(1), other, Genesis, []);
+            var block = DefaultBlock(Chain, Epoch.Genesis, new View(other.Index + 4), new Height(1), other, Genesis, []);
             foreach (var (chain, epoch) in new[] { (_elsewhere, Epoch.Genesis), (Chain, new Epoch(1)) })
                 Send(Proposal(block, null, Sign(other, SignedBytes.Proposal(chain, epoch, block.View, block.Id))));
             Send(Proposal(block, null, Sign(Forger, SignedBytes.Proposal(Chain, Epoch.Genesis, block.View, block.Id))));
@@ -111,7 +111,7 @@ internal sealed class Forgeries
         var approved = ModelEpochs.Create(_cluster.Keys.Committee, [Forger, new(2), new(3)], "chained");
         var configuration = EpochChange.ConfigurationOf(approved).ToArray();
         configuration[^1] ^= 1;
-        var change = Block.Create(Chain, Epoch.Genesis, new View(5), new Height(1), Forger, Genesis, [EpochChange.Create(new Epoch(1), configuration)]);
+        var change = DefaultBlock(Chain, Epoch.Genesis, new View(5), new Height(1), Forger, Genesis, [EpochChange.Create(new Epoch(1), configuration)]);
         Send(Proposal(change, null, Sign(Forger, SignedBytes.Proposal(Chain, Epoch.Genesis, change.View, change.Id))));
     }
 

@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Simulation;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
@@ -108,12 +107,12 @@ internal static class Hardships
     /// <summary>A command too large for any block follows one that is executed: it is rejected, and the cluster goes idle.</summary>
     public static void UnfitCommand()
     {
-        var arena = new Arena("chained", options: Arena.Quick with { Limits = new ProtocolLimits { MaxBlockCommands = 2 } });
+        var arena = new Arena("chained", options: Arena.Quick with { Limits = DefaultOptions.Limits with { MaxBlockCommands = 2 } });
         arena.Cluster.Start();
         arena.Submit();
         arena.RequireCommit(20 * Arena.Second);
         foreach (var replica in arena.Cluster.Replicas)
-            arena.Cluster.Submit(replica.Id, Commands(3, client: 2));
+            arena.Cluster.Submit(replica.Id, SignedCommands(client: 2, first: 1, count: 3));
         RequireRest(arena, 5 * Arena.Second);
     }
 
@@ -142,9 +141,9 @@ internal static class Hardships
     {
         var arena = new Arena("chained");
         arena.Cluster.Start();
-        arena.Cluster.Submit(new ReplicaId(0), Commands(1));
+        arena.Cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1));
         arena.Run(Arena.Second);
-        arena.Cluster.Submit(new ReplicaId(1), Commands(2));
+        arena.Cluster.Submit(new ReplicaId(1), SignedCommands(client: 1, first: 1, count: 2));
         arena.Run(Arena.Second);
         arena.Invariants.CheckExecuted();
     }
@@ -180,7 +179,4 @@ internal static class Hardships
         if (said > 0)
             throw new InvariantBrokenException("Rest", $"{said} messages in {time}, for nothing");
     }
-
-    private static CommandSegment Commands(int count, int client = 1) => CommandSegment.Create(
-        new ClientId((UInt128)client), 1, [.. Enumerable.Repeat((ReadOnlyMemory<byte>)KeyValueCommand.Increment("n"u8, 1), count)]);
 }

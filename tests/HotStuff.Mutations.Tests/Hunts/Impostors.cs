@@ -19,7 +19,7 @@ internal sealed class Impostors
 
     private Impostors()
     {
-        var limits = new ProtocolLimits { SignedCommands = true, MaxSessions = 3 };
+        var limits = DefaultOptions.Limits with { MaxSessions = 3 };
         _cluster = new SimulatedCluster(4, Arena.Quick with { Limits = limits });
         _invariants = new Invariants(_cluster);
         _client = new ModelClientSigner(Chain, 1);
@@ -106,9 +106,9 @@ internal sealed class Impostors
                 }
 
                 Acts++;
-                var other = Block.Create(
-                    self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, block.Proposer, block.Justify,
-                    [.. block.Segments.Select(instead)], block.Suspensions);
+                var other = DefaultBlock(
+                    self.Committee.Chain, block.Epoch, block.View, block.Height, block.Proposer, block.Justify,
+                    [.. block.Segments.Select(instead)], block.Suspensions, block.Time);
                 var signature = self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, other.Epoch, other.View, other.Id));
                 yield return new Effect.Broadcast(new Proposal(other, proposal.EntryCertificate, signature));
                 var vote = new VoteStatement(other.Epoch, other.View, other.Id, Phase.Generic);

@@ -36,7 +36,7 @@ internal static class LaneFaults
     {
         if (sent is not { Message: LaneBatch { Segment.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
             return true;
-        cluster.Send(sent.From, sent.To, batch with { Segment = Commands(1000 + (int)batch.Segment.Client.Value, 1) });
+        cluster.Send(sent.From, sent.To, batch with { Segment = EmptyCommands(1000 + (int)(batch.Number % 1000), 1) });
         return false;
     }
 
@@ -52,7 +52,7 @@ internal static class LaneFaults
     private static List<Envelope> Run(Func<SimulatedCluster, Envelope, bool> deliver)
     {
         var messages = new List<Envelope>();
-        var cluster = new SimulatedCluster(4) { Watch = messages.Add };
+        var cluster = new SimulatedCluster(4, DefaultOptions) { Watch = messages.Add };
         cluster.Deliver = sent => deliver(cluster, sent);
         foreach (var replica in cluster.Replicas)
             replica.Settings = new DriverSettings(SpreadAbove: 1, ViewsInTimeout: 0);
@@ -60,7 +60,7 @@ internal static class LaneFaults
         cluster.Run(Arena.Second);
         for (var client = 1; client <= Batches; client++)
         {
-            cluster.Submit(new ReplicaId(client % 3), Commands(client, InBatch));
+            cluster.Submit(new ReplicaId(client % 3), EmptyCommands(client, InBatch));
             cluster.Run(TimeSpan.FromMilliseconds(1));
         }
 
@@ -80,7 +80,4 @@ internal static class LaneFaults
         if (!holds)
             throw new InvariantBrokenException(invariant, otherwise);
     }
-
-    private static CommandSegment Commands(int client, int count) =>
-        CommandSegment.Create(new ClientId((UInt128)client), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, count)]);
 }

@@ -39,7 +39,7 @@ internal static class NodeHunts
         var spec = new NodeSpec { Replicas = null };
         var seeds = Enumerable.Range(1, 10_000).Where(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is var plan
             && Has(plan, NodeFaults.Member) && plan.Limits.SignedCommands && plan.Tactics.HasFlag(tactics) && fits(plan));
-        foreach (var seed in seeds.Take(Seeds))
+        foreach (var seed in seeds.Take(Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation && violation.Check != ignored)
                 throw new InvariantBrokenException(violation.Check, $"seed {seed}: {violation.What}");
@@ -50,7 +50,7 @@ internal static class NodeHunts
     {
         // These faults are mild, so the unmodified code recovers at once, and waiting for minutes would only take time.
         var spec = new NodeSpec { Faults = faults.Split(','), RecoveryBound = TimeSpan.FromSeconds(20) };
-        for (var seed = 1; seed <= Seeds; seed++)
+        foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation)
                 throw new InvariantBrokenException(violation.Check, $"seed {seed}: {violation.What}");

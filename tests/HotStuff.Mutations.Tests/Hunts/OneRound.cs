@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.Simulation;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
@@ -20,7 +19,7 @@ internal static class OneRound
         cluster.Deliver = envelope => (envelope.FromNode, envelope.ToNode) is (1, 2) or (3, 2) || (envelope.FromNode == 1 && envelope is { ToNode: 3, Message: Proposal });
         cluster.Start();
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([Command(client: 1 + replica.Node)], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1 + replica.Node, first: 1)], PassedOn: true));
         if (!cluster.RunUntil(() => witness.Committed.Count > 0, Arena.Second))
             throw new InvariantBrokenException("EventualCommit", "the situation did not come about");
 
@@ -43,9 +42,6 @@ internal static class OneRound
             arena.RequireCommit(20 * Arena.Second);
         }
     }
-
-    private static CommandSegment Command(int client) =>
-        CommandSegment.Create(new ClientId((UInt128)client), 1, [KeyValueCommand.Increment("n"u8, 1)]);
 
     private sealed class Liar : IBehaviour
     {

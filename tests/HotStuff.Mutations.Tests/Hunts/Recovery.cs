@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Simulation;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
@@ -71,7 +70,7 @@ internal static class Recovery
         cluster.Start();
         for (var i = 1; i <= 8; i++)
         {
-            cluster.Submit(new ReplicaId(0), CommandSegment.Create(new ClientId(1), i, [KeyValueCommand.Increment("n"u8, 1)]));
+            cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: i));
             cluster.Run(Arena.Second);
         }
 

@@ -46,11 +46,11 @@ internal static class RestoredCopy
     }
 
     /// <summary>The leader of view 1 proposes a block of one command to one replica.</summary>
-    public static void Propose(SimulatedCluster cluster, int leader, int to, byte command)
+    public static void Propose(SimulatedCluster cluster, int leader, int to, int command)
     {
         var chain = cluster.Keys.Committee.Chain;
-        var segment = CommandSegment.Create(new ClientId(1), 1, [new[] { command }]);
-        var block = Block.Create(chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(leader), Block.GenesisCertificate(chain), [segment]);
+        var segment = SignedCommands(client: 1, first: command);
+        var block = DefaultBlock(chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(leader), Block.GenesisCertificate(chain), [segment]);
         var signature = cluster.Keys.Signers[leader].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id));
         cluster.Send(new ReplicaId(leader), new ReplicaId(to), new Proposal(block, null, signature));
     }

@@ -93,7 +93,8 @@ internal sealed class StaleLeader : IBehaviour
         var genesis = Block.GenesisCertificate(chain);
         // Statuses that choose the committed block.
         var justify = _isOneRound ? proposal.Block.Justify with { Statement = genesis.Statement with { Phase = Phase.Status } } : genesis;
-        _fork = Block.Create(chain, proposal.Block.Epoch, proposal.Block.View, new Height(1), proposal.From, justify, proposal.Block.Segments);
+        _fork = DefaultBlock(
+            chain, proposal.Block.Epoch, proposal.Block.View, new Height(1), proposal.From, justify, proposal.Block.Segments, time: proposal.Block.Time);
         return new Effect.Broadcast(new Proposal(_fork, entry, self.Signer.Sign(SignedBytes.Proposal(chain, _fork.Epoch, _fork.View, _fork.Id))));
     }
 

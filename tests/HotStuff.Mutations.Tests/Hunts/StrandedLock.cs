@@ -60,7 +60,7 @@ internal sealed class StrandedLock
         }
 
         _cluster.Deliver = _ => true;
-        var command = CommandSegment.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("n"u8, 1)]);
+        var command = SignedCommands(client: 1, first: 1);
         foreach (var replica in Honest)
             _cluster.Submit(replica.Id, command);
         if (!_cluster.RunUntil(() => Honest.All(replica => replica.State.CommandsExecuted == 1), 20 * Arena.Second))
@@ -68,7 +68,7 @@ internal sealed class StrandedLock
     }
 
     private Block Child(long view, long height, QuorumCertificate justify) =>
-        Block.Create(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId((int)view), justify, []);
+        DefaultBlock(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId((int)view), justify, []);
 
     private Proposal Propose(Block block, TimeoutCertificate? entry) => new(
         block, entry, _cluster.Keys.Signers[block.Proposer.Index].Sign(SignedBytes.Proposal(Chain, block.Epoch, block.View, block.Id)));

@@ -9,7 +9,7 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal static class Turmoil
 {
-    // Three times the latest seed that finds a mutant: 53 finds "complaints are not bound to the view". The output of the tests of mutants
+    // Over twice the latest seed that finds a mutant: 66 finds "a reserved view outlives a crash". The output of the tests of mutants
     // names the seeds (dotnet test --filter FullyQualifiedName~Every_mutant_is_found --logger "console;verbosity=detailed").
     private const int Seeds = 160;
     private const int Rounds = 20;
@@ -22,7 +22,7 @@ internal static class Turmoil
 
     private static void Hunt(string protocol, string behaviour)
     {
-        for (var seed = 1; seed <= Seeds; seed++)
+        foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
         {
             try
             {
@@ -38,7 +38,8 @@ internal static class Turmoil
     private static void Run(string protocol, string behaviour, int seed)
     {
         var random = new Random(seed);
-        var arena = new Arena(protocol);
+        // A flooder fills every block, so large blocks would only take time.
+        var arena = new Arena(protocol, options: Arena.Quick with { Limits = DefaultWorld.Limits });
         var cluster = arena.Cluster;
         var calm = false;
         cluster.Replicas[random.Next(4)].Behaviour = Behaviours.Create(behaviour, seed);

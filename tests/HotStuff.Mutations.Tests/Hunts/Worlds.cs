@@ -6,8 +6,8 @@ namespace HotStuff.Mutations.Tests;
 /// <summary>The simulator's seeded runs, with all their faults, as <c>hotstuff simulate</c> runs them.</summary>
 internal static class Worlds
 {
-    // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch continues after its end".
-    private const int Seeds = 420;
+    // Three times the latest seed that finds a mutant: 61 finds "the old epoch continues after its end".
+    private const int Seeds = 183;
     private const int SelectedSeeds = 80;
     private const int SearchedSeeds = 3_000;
 
@@ -15,11 +15,14 @@ internal static class Worlds
     private static readonly string[] OfVoting = [.. FaultKinds.Names.Except(["settings", "pipelining", "clients", "improvisers"])];
     private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure", "salvage"])];
 
-    /// <summary>Long searches, which end at the first violation. Each skips the seeds without the faults that it needs.</summary>
+    /// <summary>
+    /// Long searches, which end at the first violation. Each skips the seeds without the faults that it needs. They have the formats of
+    /// <c>hotstuff simulate</c>, which is their control.
+    /// </summary>
     public static IReadOnlyDictionary<string, IEnumerable<WorldPlan>> Searches { get; } =
         new Dictionary<string, IEnumerable<WorldPlan>>(StringComparer.Ordinal)
         {
-            ["worlds of lying peers"] = DefaultWith(fault => fault is Fault.Byzantine, fault => fault is Fault.Pruning).StartingAt(545),
+            ["worlds of lying peers"] = DefaultWith(fault => fault is Fault.Byzantine, fault => fault is Fault.Pruning),
             ["worlds of clients that sign again"] =
                 DefaultWith(fault => fault is Fault.HostileClient { Tactics: [ClientTactic.SignAgain] }),
             ["worlds of conflicting batches"] =
@@ -27,11 +30,11 @@ internal static class Worlds
             ["worlds of improvisers"] = DefaultWith(
                 fault => fault is Fault.Byzantine { Behaviour: Improviser.Name },
                 fault => fault is Fault.HostileClient,
-                fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }).StartingAt(3773),
+                fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }),
             ["worlds of wrong clocks"] =
                 FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
             ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
-            ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine).StartingAt(848),
+            ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
             // The model has no steps for a salvage or a restored disk.
             ["worlds of epochs"] = With(
                 new WorldSpec { Faults = [.. OfVoting.Except(["salvage", "restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),
@@ -41,11 +44,11 @@ internal static class Worlds
         ProtocolRules.Names
             .SelectMany(protocol => new (string Name, IEnumerable<WorldPlan> Plans)[]
             {
-                ($"worlds {protocol}", Plans(new WorldSpec { Protocol = protocol, Faults = OfVoting }).Take(Seeds)),
-                ($"worlds of one epoch {protocol}", Plans(new WorldSpec { Protocol = protocol, Faults = OfOneEpoch }).Take(Seeds)),
+                ($"worlds {protocol}", Plans(DefaultWorld with { Protocol = protocol, Faults = OfVoting }).Take(Seeds)),
+                ($"worlds of one epoch {protocol}", Plans(DefaultWorld with { Protocol = protocol, Faults = OfOneEpoch }).Take(Seeds)),
             })
             // Invariants do not watch a Byzantine replica, so its mutated core may throw before they see anything.
-            .Append((Name: "worlds of honest replicas", Plans: Plans(new WorldSpec { Faults = ["loss", "partition", "crash"] }).Take(20)))
+            .Append((Name: "worlds of honest replicas", Plans: Plans(DefaultWorld with { Protocol = "chained", Faults = ["loss", "partition", "crash"] }).Take(20)))
             .Append((Name: "worlds of slow networks", Plans: FastWith(
                 fault => fault is Fault.Crash { Stays: true }, fault => fault is Fault.ShortViews).Take(SelectedSeeds)))
             .Concat(Searches.Select(search => (Name: search.Key, Plans: search.Value)))
@@ -64,13 +67,9 @@ internal static class Worlds
     private static IEnumerable<WorldPlan> FastWith(params Func<Fault, bool>[] faults) =>
         With(new WorldSpec { Protocol = "fast", Faults = OfVoting }, faults).Take(SearchedSeeds);
 
-    /// <summary>Begins with a seed that has found the mutant. The earlier seeds come last, so an outdated one only costs time.</summary>
-    private static IEnumerable<WorldPlan> StartingAt(this IEnumerable<WorldPlan> plans, ulong seed) =>
-        plans.SkipWhile(plan => plan.Seed < seed).Concat(plans.TakeWhile(plan => plan.Seed < seed));
-
     private static void Hunt(IEnumerable<WorldPlan> plans)
     {
-        foreach (var plan in plans)
+        foreach (var plan in plans.FromFirstSeed(plan => (int)plan.Seed))
         {
             if (World.Run(plan).Violation is { } violation)
                 throw new InvariantBrokenException(violation.Invariant, $"seed {plan.Seed}, {violation.Message}");
