@@ -11,6 +11,10 @@ if (args is ["typed"])
     return TypedCost.Run();
 if (args is ["audit", var commands])
     return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
+if (args is ["history", var directory, var blocks])
+    return LongHistory.Run(directory, int.Parse(blocks, System.Globalization.CultureInfo.InvariantCulture));
+if (args is [LongHistory.TaskVerb, var task, var files])
+    return LongHistory.RunTask(task, files);
 if (args is ["compare", ..])
     return await Comparison.RunAsync(args[1..]);
 if (args is ["persistence", ..])

@@ -27,7 +27,7 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
         {
             state.Execute(block);
             if (state.IsSnapshotDue)
-                _snapshots[block.Height] = DigestOfSnapshot(block);
+                _snapshots[block.Height] = DigestOfSnapshot(state, block);
         }
         catch (Exception problem) when (problem is not (StoreException or IOException))
         {
@@ -53,7 +53,8 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
         Checkpoints++;
     }
 
-    private Digest DigestOfSnapshot(Block block)
+    /// <summary>Takes the snapshot that is due after a block, and returns the digest that replicas sign.</summary>
+    public static Digest DigestOfSnapshot(ReplicatedState state, Block block)
     {
         state.MarkSnapshot();
         using var snapshot = state is { Limits.PagedCheckpoints: true, Stored: { } stored }
