@@ -84,6 +84,20 @@ public sealed class OneHistoryTests : IDisposable
     }
 
     [Fact]
+    public void An_observer_that_was_removed_before_it_stored_anything_learns_that_from_a_recent_genesis_file()
+    {
+        using var own = ReplicaKeys.Create(Chain.First.Latest, new ReplicaId(4)).CreateSigner();
+        var self = new Validator(own.Replica, own.IdentityKey, own.ShareKey, PortPlan.Default.Local(4));
+        var (blocks, joined) = Chain.End(Chain.Lost, NextEpoch.DraftWithObservers(Chain.First.Latest, [self]));
+        var recent = Chain.Trusting(joined.EndAt(Chain.Child(blocks[^1]), NextEpoch.DraftWithObservers(joined.Latest, []), Chain.Signers));
+
+        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), recent, own, _store, new(recent, []), null, 1, HostRuntime.Default);
+
+        Assert.Equal(self, epochs.Self);
+        Assert.True(epochs.IsRemovedObserver);
+    }
+
+    [Fact]
     public void A_backup_of_the_lost_history_neither_seeds_a_replica_nor_verifies_with_a_recent_genesis_file()
     {
         using var lost = Chain.BackupOf(Chain.Lost, Chain.First);

@@ -120,21 +120,18 @@ internal sealed class NodeEpochs
     /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
     public bool IsObserver => Known.Observers().Contains(_self);
 
-    /// <summary>Numbers are never reused, so an observer that has yet to join has one that the current epoch has not given out.</summary>
-    public bool IsRemovedObserver => IsObserver && _current.FindNode(_self) is null && _self.Index < _current.NextReplica;
+    /// <summary>Numbers are never reused, so an observer that has yet to join has one that the latest epoch has not given out.</summary>
+    public bool IsRemovedObserver =>
+        IsObserver && Known.Chain.Latest is var latest && latest.FindNode(_self) is null && _self.Index < latest.NextReplica;
 
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self
     {
         get
         {
-            for (var epoch = _current.Epoch.Number; epoch >= 0; epoch--)
-            {
-                if (Known.Chain.Find(new Epoch(epoch))!.FindNode(_self) is { } described)
-                    return Moved(described);
-            }
-
-            return _next?.FindNode(_self) is { } joining ? Moved(joining) : throw new ConfigurationProblemException(
+            // A node with an old store may have joined and left since, and then only the epochs in between list it.
+            var described = LastEntryUpTo(_current.Epoch) ?? _next?.FindNode(_self) ?? LastEntryUpTo(Known.Chain.Latest.Epoch);
+            return described is not null ? Moved(described) : throw new ConfigurationProblemException(
                 $"{(_signer as IEpochSigner)?.Origin ?? _settings.KeyFile}: {_self} is not a validator of this chain; "
                 + "set hotstuff.next-epoch-file to the file of the epoch in which it joins");
 
@@ -395,6 +392,17 @@ internal sealed class NodeEpochs
             var epoch = new Epoch(number);
             if ((Known.Chain.Find(epoch) ?? _certified?.Find(epoch))?.FindNode(_self) is { } validator && keys.HasKeysOf(validator))
                 return epoch;
+        }
+
+        return null;
+    }
+
+    private Validator? LastEntryUpTo(Epoch last)
+    {
+        for (var epoch = last.Number; epoch >= 0; epoch--)
+        {
+            if (Known.Chain.Find(new Epoch(epoch))!.FindNode(_self) is { } entry)
+                return entry;
         }
 
         return null;
