@@ -27,7 +27,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         if (BackupFile is null)
             return Audit(genesis, new KnownEpochs(genesis, []), start: null, execution: null);
         using var stream = File.OpenRead(BackupFile);
-        var backup = new Backup(stream, BackupFile, WithoutEpochs(genesis));
+        var backup = new Backup(stream, BackupFile, WithoutEpochs(genesis), Progress);
         return Audit(genesis, new KnownEpochs(genesis, backup.Epochs.Since(Epoch.Genesis)), backup.Committed, execution: null);
     }
 

@@ -4,7 +4,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>Adds whatever is readable in an archive to a copy. Unlike an audit, it continues after damage, and reads all branches.</summary>
+/// <summary>Adds what is readable in an archive to a copy. Unlike an audit, it continues after damage, and reads all branches.</summary>
 internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress progress)
 {
     private readonly HistoryProofs _decoder = new(genesis);

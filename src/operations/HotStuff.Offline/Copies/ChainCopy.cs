@@ -133,8 +133,9 @@ internal sealed class ChainCopy(string name) : IDisposable
             read();
             return true;
         }
-        catch (Exception problem) when (problem is HotStuffException or IOException or InvalidDataException or UnauthorizedAccessException)
+        catch (Exception problem) when (problem is not OperationCanceledException)
         {
+            // Stores and snapshots are parsed by code that expects a node's own data, so a crafted one can cause any exception.
             _breaks++;
             Note((problem as StoreException)?.Damage ?? problem.Message);
             return false;
