@@ -40,6 +40,7 @@ internal static class Scenario
             Healed = TimeSpan.FromSeconds(2),
             Victims = [.. Enumerable.Range(0, plan.Replicas).TakeLast(plan.Victims.Length)],
             LostBlocks = 8,
+            Survivors = Survivors.None,
             LosesAddresses = false,
             Faults = [.. faults.Select(kind => new PlannedFault(kind, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), SeedOf(plan)))],
         },

@@ -36,7 +36,8 @@ internal static class NodeHunts
     /// <summary>Searches the first 10,000 seeds with all faults, but runs only those whose plans have the attack.</summary>
     private static void SearchAll(Tactics tactics, Func<NodePlan, bool> fits, string? ignored = null)
     {
-        var spec = new NodeSpec { Replicas = null };
+        // The attacks need lost blocks, which a restore from the old backup alone leaves most of.
+        var spec = new NodeSpec { Replicas = null, Adjust = plan => plan with { Survivors = Survivors.None } };
         var seeds = Enumerable.Range(1, 10_000).Where(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is var plan
             && Has(plan, NodeFaults.Member) && plan.Limits.SignedCommands && plan.Tactics.HasFlag(tactics) && fits(plan));
         foreach (var seed in seeds.Take(Seeds).FromFirstSeed(seed => seed))

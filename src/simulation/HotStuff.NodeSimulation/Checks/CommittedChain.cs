@@ -54,7 +54,7 @@ internal sealed class CommittedChain(NodeWorld world)
     public void RollBackTo(Backup backup)
     {
         VerifyLostCommands();
-        _lost.Add(new LostHistory(world, backup.ReadBlocks().LastOrDefault() ?? backup.Committed, _blocks.Values));
+        _lost.Add(new LostHistory(world, backup.Last, _blocks.Values));
         world.Count("lost commands", _lost[^1].Commands);
         History = null;
         var height = backup.Committed.Height;

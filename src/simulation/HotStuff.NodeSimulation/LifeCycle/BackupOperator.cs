@@ -70,7 +70,7 @@ internal sealed class BackupOperator(NodeWorld world)
     {
         if (world.Chain.Find(backup.Committed.Height) is { } block && block.Id != backup.Committed.Id)
             world.Fail(Checks.Restores, $"the backup has another block at height {block.Height.Number} than the chain");
-        var last = backup.ReadBlocks().LastOrDefault() ?? backup.Committed;
+        var last = backup.Last;
         // In the one-round protocol, a block can be committed at a single replica before the others hold its certificate.
         if (last.Height < committedBefore && backup.Epochs.Latest.Protocol != "fast")
             world.Fail(Checks.Restores, $"the backup ends at {last.Height}, but {committedBefore} was committed before");

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;
 
-/// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back.</summary>
+/// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back from what survives.</summary>
 internal sealed class Disaster(NodeWorld world)
 {
     private readonly BackupOperator _backups = new(world);
@@ -15,6 +15,8 @@ internal sealed class Disaster(NodeWorld world)
 
     public Task RunAsync() => Process.Run(async () =>
     {
+        var copies = new SurvivingCopies(world, Process);
+        await copies.AddObserverAsync();
         var nodes = world.Nodes.Where(node => !node.HasLeft).ToList();
         _signatures.Record(nodes);
         var backup = await _backups.TakeAsync();
@@ -27,11 +29,15 @@ internal sealed class Disaster(NodeWorld world)
         await SubmitAsync(survivor);
         await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
 
-        var lostAt = await LoseAndRestoreAsync(nodes, backup, site);
+        var starts = await LoseAsync(nodes, copies, backup);
+        backup = copies.Combine(nodes, backup);
+        var lostAt = await RestoreAsync(nodes, backup);
+        site.MoveIn();
+        starts.ForEach(start => start());
         // A client presses for progress, which must wait for the owners.
         var submitted = SubmitAsync(survivor);
         await Process.Delay(Process.Machine.Dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
-        if (world.Chain.Height > (backup.ReadBlocks().LastOrDefault() ?? backup.Committed).Height)
+        if (world.Chain.Height > backup.Last.Height)
             world.Fail(Checks.Restores, "the restored chain continues without the owners' approval");
         await world.Operator.SalvageAsync(backup.Certificate);
         if (world.Member is { StartsWithOldDisk: true, Node: var hostile })
@@ -44,12 +50,21 @@ internal sealed class Disaster(NodeWorld world)
         await ResumeAsync(survivor, backup);
     });
 
-    private async Task<DateTimeOffset> LoseAndRestoreAsync(List<SimulatedNode> nodes, Backup backup, NewSite site)
+    /// <summary>Returns the actions that start the nodes again.</summary>
+    private async Task<List<Action>> LoseAsync(List<SimulatedNode> nodes, SurvivingCopies copies, Backup backup)
     {
         world.Note($"all disks are lost at height {world.Chain.Height.Number}");
         world.Workload.Interrupt();
         world.Member?.KeepDisk();
-        var starts = nodes.ConvertAll(node => node.ShutDown(losesPower: true));
+        var starts = nodes.FindAll(node => node != copies.Observer).ConvertAll(node => node.ShutDown(losesPower: true));
+        if (copies.Observer is not { } observer)
+            return starts;
+        await copies.ReadObserverAsync(observer, backup);
+        return [.. starts, observer.ShutDown(losesPower: false)];
+    }
+
+    private async Task<DateTimeOffset> RestoreAsync(List<SimulatedNode> nodes, Backup backup)
+    {
         world.Chain.RollBackTo(backup);
         _signatures.Compare(nodes);
         if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
@@ -58,8 +73,6 @@ internal sealed class Disaster(NodeWorld world)
         var lostAt = Process.Time.GetUtcNow().AddDays(Process.Machine.Dice.Chance(100) ? 3 : 0);
         foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
             _backups.Restore(node, backup, lostAt);
-        site.MoveIn();
-        starts.ForEach(start => start());
         return lostAt;
     }
 

@@ -33,7 +33,7 @@ internal sealed record NodePlan
     public required bool IsEventStore { get; init; }
 
     /// <summary>Whether every node keeps an archive, which is audited at the end.</summary>
-    public required bool HasArchives { get; init; }
+    public required bool HasArchives { get => field || (HasDisaster && Survivors.HasFlag(Survivors.Archive)); init; }
 
     public required bool HasAuthorities { get; init; }
 
@@ -76,6 +76,11 @@ internal sealed record NodePlan
 
     /// <summary>Whether the chain comes back from a disaster at new addresses.</summary>
     public required bool LosesAddresses { get; init; }
+
+    public required Survivors Survivors { get; init; }
+
+    private bool HasDisaster => Faults.Any(fault =>
+        fault.Kind == NodeFaults.Disaster || (fault.Kind == NodeFaults.LifeCycle && Events.Contains(LifeEvent.Disaster)));
 
     /// <summary>The tactics of the fault <c>member</c>.</summary>
     public required Tactics Tactics { get; init; }
@@ -132,6 +137,7 @@ internal sealed record NodePlan
             LostBlocks = dice.Pick([4, 4, 20, 64]),
             Tactics = (Tactics)dice.Between(1, (int)Tactics.All),
             LosesAddresses = dice.Chance(400),
+            Survivors = spec.Service is null && dice.Chance(700) ? (Survivors)dice.Between(1, (int)Survivors.All) : Survivors.None,
         };
     }
 
