@@ -15,7 +15,7 @@ internal static class OfflineHost
     public static void AddIfAsked(IServiceCollection services)
     {
         if (Environment.GetEnvironmentVariable(RehearsalPlan.Variable) is { Length: > 0 } rehearsal)
-            Add((machine, progress) => RehearsalPlan.Load(rehearsal).Run(machine));
+            Add((machine, progress) => RehearsalPlan.Load(rehearsal).Run(machine, progress));
         else if (Environment.GetEnvironmentVariable(OfflinePlan.Variable) is { Length: > 0 } plan)
             Add((machine, progress) => OfflinePlan.RunFile(plan, machine, progress));
 

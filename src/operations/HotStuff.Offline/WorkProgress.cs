@@ -15,6 +15,8 @@ internal sealed class WorkProgress(Action<string> show, TimeProvider? time, Canc
 
     public static WorkProgress None { get; } = new(_ => { }, time: null, CancellationToken.None);
 
+    public bool IsInterrupted => cancellation.IsCancellationRequested;
+
     public static string Size(long bytes) => bytes < 1024 * 1024
         ? $"{bytes} bytes"
         : string.Create(CultureInfo.InvariantCulture, $"{bytes / (1024.0 * 1024):0.0} MiB");

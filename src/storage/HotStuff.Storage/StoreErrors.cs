@@ -92,7 +92,9 @@ internal static class StoreErrors
 
     private static StoreException? Full(string path, Exception e) => e.Message.Contains("No space left", StringComparison.Ordinal)
         ? new($"The disk of {path} is full ({OneLine(e)}): free some space, and try again.", e)
-        : null;
+        : e.Message.Contains("File too large", StringComparison.Ordinal)
+            ? new($"A file in {path} is too large for its file system, or for the limit of ulimit -f.", e)
+            : null;
 
     private static StoreException WrongDirectory(string message, Exception cause) => new(message, cause) { IsWrongDirectory = true };
 

@@ -68,6 +68,7 @@ public sealed class PipeTests : IDisposable
     [InlineData($"exec 3> >(:); wait $!; {Export} - >&3", "standard output: cannot write: Broken pipe")]
     [InlineData($"{Export} - > /dev/full", "No space left on device")]
     [InlineData($"ulimit -f 1; DOTNET_EnableWriteXorExecute=0 {Export} rows", "rows: cannot write to .*: the file is too large")]
+    [InlineData("ulimit -f 4; DOTNET_EnableWriteXorExecute=0 hotstuff inspect chain.backup --key-value tables", "too large for its")]
     [InlineData("head -c 99 chain.backup | hotstuff inspect - --key-value tables", "standard input is truncated")]
     [InlineData("gzip < chain.backup | hotstuff backup - --genesis genesis.json --verify", "decompress it first")]
     public async Task A_failure_is_one_line_and_writes_no_data(string script, string reason)

@@ -150,7 +150,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         foreach (var property in element.EnumerateObject())
         {
             if (!_asked.Contains(property.Name, StringComparer.Ordinal))
-                throw Problem(GivenText.Shown(property.Name), "not a known key", string.Join(", ", _asked.Distinct(StringComparer.Ordinal)));
+                throw Problem(GivenText.Shown(property.Name), "not a known key", string.Join(", ", _asked.Distinct()));
         }
     }
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using HotStuff.Crypto;
 using HotStuff.Offline;
+using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
@@ -8,7 +8,7 @@ namespace HotStuff.CommandLine;
 /// <c>hotstuff rehearse</c>: an upgrade replay test, which compares two binaries on the blocks of a chain. Each binary runs in its own
 /// process.
 /// </summary>
-internal sealed class RehearseCommand : HostCommand
+internal sealed class RehearseCommand : FileCommand
 {
     private readonly Argument<string> _old = new("OLD") { Description = "The binary that runs now: a .dll or an executable" };
     private readonly Argument<string> _new = new("NEW") { Description = "The binary to install; repeat OLD to test its determinism" };
@@ -28,29 +28,27 @@ internal sealed class RehearseCommand : HostCommand
 
     public override IReadOnlyList<string> Examples => ["hotstuff rehearse old/Shop.dll new/Shop.dll --data copy --genesis genesis.json"];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         ServiceProgram[] programs = [new(arguments.GetRequiredValue(_old)), new(arguments.GetRequiredValue(_new))];
-        var (genesis, data) = (Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Path.GetFullPath(arguments.GetRequiredValue(_data)));
-        Genesis.Load(genesis);
+        var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
+        var data = Path.GetFullPath(arguments.GetRequiredValue(_data));
         if (!OfflineState.HasStore(data))
             throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory");
 
-        var folder = Directory.CreateTempSubdirectory("hotstuff-rehearsal-");
-        try
+        using var folder = ScratchDirectory.Create();
+        var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, folder.PathOf(name)));
+        plans[1] = plans[1] with { BeginsVersions = true };
+        foreach (var (program, plan) in programs.Zip(plans))
+            await RunAsync(program, plan, folder.Path, cancellationToken);
+        var old = File.ReadLines(plans[0].TranscriptFile).Select((line, index) =>
         {
-            var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, Path.Combine(folder.FullName, name)));
-            plans[1] = plans[1] with { BeginsVersions = true };
-            foreach (var (program, plan) in programs.Zip(plans))
-                await RunAsync(program, plan, folder.FullName, cancellationToken);
-            var (isSame, verdict) = Transcript.Compare(File.ReadLines(plans[0].TranscriptFile), File.ReadLines(plans[1].TranscriptFile));
-            Console.Out.WriteLine(isSame ? verdict : throw new ProblemException(verdict));
-            return ExitCode.Ok;
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+            files.Progress.Count("compared", "results", index);
+            return line;
+        });
+        var (isSame, verdict) = Transcript.Compare(old, File.ReadLines(plans[1].TranscriptFile));
+        Console.Out.WriteLine(isSame ? verdict : throw new ProblemException(verdict));
+        return ExitCode.Ok;
     }
 
     private static async Task RunAsync(ServiceProgram program, RehearsalPlan plan, string folder, CancellationToken cancellation)

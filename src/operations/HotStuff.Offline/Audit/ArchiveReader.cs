@@ -25,8 +25,18 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         : throw new StoreException($"{_directories[^1]} has no archive files");
 
     /// <summary>The unverified handovers in all files, by epoch.</summary>
-    public IEnumerable<Handover> Handovers() =>
-        _directories.SelectMany(ArchiveFile.In).SelectMany(HandoversIn).OrderBy(handover => handover.End.Epoch);
+    public IEnumerable<Handover> Handovers(WorkProgress progress)
+    {
+        var files = _directories.SelectMany(ArchiveFile.In).ToList();
+        List<Handover> handovers = [];
+        foreach (var (index, file) in files.Index())
+        {
+            progress.Count("searched for epochs", "files", index, files.Count);
+            handovers.AddRange(HandoversIn(file));
+        }
+
+        return handovers.OrderBy(handover => handover.End.Epoch);
+    }
 
     private static IEnumerable<Handover> HandoversIn(ArchiveFile file)
     {

@@ -57,7 +57,8 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         var verifier = new ArchiveVerifier(new HistoryProofs(genesis, epochs), start, tally);
         var reader = new ArchiveReader(Archives, genesis, start.Height.Next);
         // Most blocks are read from only one archive, so compare the epochs of all first.
-        foreach (var handover in EpochChain.TrustedBy(genesis).Since(Epoch.Genesis).Concat(Archives.Count > 1 ? reader.Handovers() : []))
+        var archived = Archives.Count > 1 ? reader.Handovers(Progress) : [];
+        foreach (var handover in EpochChain.TrustedBy(genesis).Since(Epoch.Genesis).Concat(archived))
             verifier.Learn(handover);
         foreach (var record in reader.ReadAll())
         {

@@ -26,11 +26,14 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
 
     /// <summary>Starts from genesis or the oldest snapshot. The blocks, snapshots and entries in the directory are not modified.</summary>
     /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
-    public void Run(IStateMachine machine)
+    public void Run(IStateMachine machine, WorkProgress? progress = null)
     {
         using var lines = new StreamWriter(TranscriptFile);
         var transcript = new Transcript(lines, machine);
-        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine);
+        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine)
+        {
+            Progress = progress ?? WorkProgress.None,
+        };
         try
         {
             offline.RestoreOldest();
@@ -38,9 +41,9 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             offline.ExecuteAll();
             transcript.End(offline.State.Height, offline.State.Digest());
             if (BeginsVersions)
-                transcript.BeginVersions(offline.State, HostRuntime.Default.Time);
+                transcript.BeginVersions(offline.State, HostRuntime.Default.Time, offline.Progress);
         }
-        catch (Exception exception) when (exception is not StoreException)
+        catch (Exception exception) when (exception is not StoreException && !offline.Progress.IsInterrupted)
         {
             transcript.Fail(exception);
         }

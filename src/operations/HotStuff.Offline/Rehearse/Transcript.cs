@@ -93,7 +93,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
     public void End(Height height, Digest state) => lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
 
     /// <summary>After <see cref="End"/>, begins the machine's later versions in the format that a draft would choose.</summary>
-    public void BeginVersions(ReplicatedState state, TimeProvider time)
+    public void BeginVersions(ReplicatedState state, TimeProvider time, WorkProgress progress)
     {
         if (machine is not IVersionedMachine versioned)
             return;
@@ -111,7 +111,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
         {
             context = context with { Version = context.Version + 1 };
             _running = $"after block {state.Height.Number}\tthe start of version {context.Version}";
-            lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time)}");
+            lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time, progress)}");
         }
     }
 

@@ -8,11 +8,12 @@ internal static class VersionCost
     private const double MiB = 1024 * 1024;
 
     /// <summary>Returns one line for the operator. The context is that of the last block, and advances with each step.</summary>
-    public static string Measure(IVersionedMachine machine, ref CommandContext context, TimeProvider time)
+    public static string Measure(IVersionedMachine machine, ref CommandContext context, TimeProvider time, WorkProgress progress)
     {
         var (blocks, waiting, bytes, maxBytes, seconds, maxSeconds) = (0L, 0L, 0L, 0L, 0.0, 0.0);
         for (VersionStep step = default; !step.HasBegun; blocks++)
         {
+            progress.Count("beginning the version", "blocks", blocks);
             context = context with { Height = context.Height.Next };
             var started = time.GetTimestamp();
             step = machine.StepTowardsVersion(context);

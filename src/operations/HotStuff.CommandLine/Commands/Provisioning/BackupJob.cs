@@ -21,7 +21,6 @@ internal static class BackupJob
             set -eu
             cd "$(dirname "$0")"
             mkdir -p {folder}
-            rm -f {folder}/daily-*.backup.partial
             hotstuff backup "{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup" \
               {machine.ChainArguments(".")} --client-key {KeyFile} --from {machine.Validator.Replica.Index}
             printf '%s\n' {folder}/daily-*.backup | head -n -{Kept} | xargs -r rm

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
@@ -71,28 +72,20 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{other.Name} cannot be combined with --genesis, which already defines the chain");
 
         // The directory gets its final name only when it is complete.
-        var unfinished = $"{directory}.{Environment.ProcessId}.tmp";
-        try
-        {
-            TextFiles.MakeSecretFolder(unfinished);
-            var desk = TextFiles.MakeSecretFolder(Path.Combine(unfinished, Deployment.Operator));
-            using var authority = own is not null ? own.LoadAuthority()
-                : arguments.GetValue(_open) ? null
-                : ClientKey.Create(Path.Combine(desk, MemberCreateCommand.AuthorityFile));
-            var deployment = own is null ? NewCluster(arguments, desk, authority) : OneReplica(arguments, desk, own);
-            deployment.Write(unfinished, authority);
-            Directory.Move(unfinished, directory);
-            if (own is null)
-                ReportCluster(directory, deployment.Genesis, authority);
-            else
-                ReportReplica(directory, own);
-            deployment.Report(directory, hasGrants: authority is not null);
-        }
-        finally
-        {
-            if (Directory.Exists(unfinished))
-                Directory.Delete(unfinished, recursive: true);
-        }
+        using var scratch = ScratchDirectory.In(Path.GetDirectoryName(Path.GetFullPath(directory))!);
+        var unfinished = TextFiles.MakeSecretFolder(scratch.PathOf("files"));
+        var desk = TextFiles.MakeSecretFolder(Path.Combine(unfinished, Deployment.Operator));
+        using var authority = own is not null ? own.LoadAuthority()
+            : arguments.GetValue(_open) ? null
+            : ClientKey.Create(Path.Combine(desk, MemberCreateCommand.AuthorityFile));
+        var deployment = own is null ? NewCluster(arguments, desk, authority) : OneReplica(arguments, desk, own);
+        deployment.Write(unfinished, authority);
+        Directory.Move(unfinished, directory);
+        if (own is null)
+            ReportCluster(directory, deployment.Genesis, authority);
+        else
+            ReportReplica(directory, own);
+        deployment.Report(directory, hasGrants: authority is not null);
 
         return Task.FromResult(ExitCode.Ok);
     }
