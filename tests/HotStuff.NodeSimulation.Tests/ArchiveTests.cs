@@ -88,9 +88,9 @@ public sealed class ArchiveTests
 
     [Theory]
     [InlineData(nameof(ArchiveFault.FailedFsync), "archive fsyncs failed")]
-    [InlineData(nameof(ArchiveFault.FinishedFilesMoved), "archive faults")]
-    [InlineData(nameof(ArchiveFault.AllFilesMoved), "archive faults")]
-    [InlineData(nameof(ArchiveFault.OpenFileTruncated), "archive faults")]
+    [InlineData(nameof(ArchiveFault.FinishedFilesMoved), "archive files taken")]
+    [InlineData(nameof(ArchiveFault.AllFilesMoved), "archive files taken")]
+    [InlineData(nameof(ArchiveFault.OpenFileTruncated), "archive files taken")]
     [InlineData(nameof(ArchiveFault.SecondWriter), "second archive writers rejected")]
     [InlineData(nameof(ArchiveFault.Unmounted), "archive faults")]
     public void A_node_deletes_no_block_that_its_archive_lacks(string fault, string counted) => (Archived with
@@ -100,7 +100,7 @@ public sealed class ArchiveTests
             var process = SimulatedProcess.Current;
             for (var round = 0; round < 4; round++)
             {
-                await world.Workload.WorkAsync(process, NodePlan.MinSnapshotBlocks);
+                await world.Workload.WorkAsync(process, (round == 0 ? 3 : 1) * NodePlan.MinSnapshotBlocks);
                 await process.Delay(TimeSpan.FromSeconds(1.5));
                 if (round == 0)
                     world.Archives!.Of(world.Nodes[0]).Inject(Enum.Parse<ArchiveFault>(fault), TimeSpan.FromSeconds(4.5));

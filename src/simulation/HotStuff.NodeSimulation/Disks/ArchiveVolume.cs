@@ -122,6 +122,7 @@ internal sealed class ArchiveVolume(NodeWorld world, SimulatedNode node, string 
             copy.Directory!.Create();
             File.Copy(file.Path, copy.FullName);
             afterCopy(file.Path);
+            world.Count("archive files taken");
             _drive.HasFailed |= file.IsOpen;
         }
     }
