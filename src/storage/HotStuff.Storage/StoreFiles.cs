@@ -5,13 +5,15 @@ internal static class StoreFiles
 {
     private const string LockFile = "LOCK";
 
+    private static readonly string[] Folders = ["", "blocks", "snapshots"];
+
     /// <summary>Copies an untrusted store, for a reader that signs nothing and so need not detect lost safety records.</summary>
     /// <exception cref="StoreException">A node is using the store.</exception>
     public static void Duplicate(string directory, string destination, Action<long> copied)
     {
         RequireStopped(directory);
         var bytes = 0L;
-        foreach (var folder in new[] { "", "blocks", "snapshots" }.Where(folder => Directory.Exists(Path.Combine(directory, folder))))
+        foreach (var folder in Folders.Where(folder => Directory.Exists(Path.Combine(directory, folder))))
         {
             var target = Directory.CreateDirectory(Path.Combine(destination, folder)).FullName;
             // Links, pipes and devices may never end.

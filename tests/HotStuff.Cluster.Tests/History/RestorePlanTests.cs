@@ -125,6 +125,28 @@ public sealed class RestorePlanTests : IDisposable
         AssertReports("warning: bad is damaged or altered", Plan(damaged, BackupOf("good", Blocks[..5])));
     }
 
+    [Theory]
+    [InlineData(-5)] // The record's kind.
+    [InlineData(-3)] // Its length, which then reaches beyond the end of the file.
+    [InlineData(20)]
+    public void Two_archives_that_are_damaged_in_different_blocks_complete_each_other(int flippedByte)
+    {
+        var plan = Plan(Damaged("first", Blocks[2]), Damaged("second", Blocks[6]));
+
+        AssertHas(Blocks[..11], plan);
+        AssertReports($"{Blocks[2].Encoded.Length + RecordFile.FramingBytes} bytes are unreadable", plan);
+
+        ChainCopy Damaged(string name, Block block)
+        {
+            Archive(name, Blocks);
+            var path = Directory.GetFiles(_files.File(name)).Single();
+            var bytes = File.ReadAllBytes(path);
+            bytes[bytes.AsSpan().IndexOf(block.Encoded.Span) + flippedByte] ^= 1;
+            File.WriteAllBytes(path, bytes);
+            return Open(name);
+        }
+    }
+
     [Fact]
     public void The_owners_can_choose_an_earlier_height_or_time()
     {

@@ -105,6 +105,18 @@ internal sealed class RecordFile(Stream stream, string name, string type)
             : throw Altered(offset, "a record fails its checksum");
     }
 
+    /// <summary>Where the record at an offset would end, by its header alone; null if no record has such a header.</summary>
+    public long? ClaimedEnd(long offset)
+    {
+        Span<byte> length = stackalloc byte[HeaderBytes - 1];
+        MoveTo(offset);
+        return stream.ReadByte() is >= (int)RecordKind.Handover and <= (int)RecordKind.End
+            && stream.ReadAtLeast(length, length.Length, throwOnEndOfStream: false) == length.Length
+            && BinaryPrimitives.ReadInt32BigEndian(length) is >= 0 and <= MaxContentBytes and var content
+                ? offset + FramingBytes + content
+                : null;
+    }
+
     public FileRecord Read(long offset) => TryRead(offset) ?? throw Truncated();
 
     public FileRecord Read(long offset, RecordKind expected) =>

@@ -45,7 +45,7 @@ internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress 
             else if (record.Kind == RecordKind.UncommittedBlock && _decoder.DecodeBlock(content) is { } above)
                 AddUncommitted(above, file, record.Offset);
             else if (record.Kind != RecordKind.Checkpoint)
-                throw new StoreException($"{file.Path} is damaged or altered at byte {record.Offset}: a record is invalid");
+                copy.Note($"{file.Path} is damaged or altered at byte {record.Offset}: a record is invalid");
         }
     }
 
@@ -89,11 +89,7 @@ internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress 
         using var stream = file.OpenToRead();
         var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
         records.CheckHeader(genesis.ChainId);
-        var offset = start ?? records.Start;
-        while ((file.IsOpen ? records.TryRead(offset) : records.Read(offset)) is { Kind: not RecordKind.End } record)
-        {
+        foreach (var record in new IntactRecords(records, file.IsOpen, damage => copy.Note(damage.Message)).From(start ?? records.Start))
             yield return record;
-            offset = record.Next;
-        }
     }
 }
