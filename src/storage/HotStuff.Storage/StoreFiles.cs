@@ -26,6 +26,11 @@ internal static class StoreFiles
         }
     }
 
+    /// <summary>Finds an entry in a folder of databases whose read may never end; null if there is none.</summary>
+    public static string? FindSpecialFile(string folder) => !Directory.Exists(folder) ? null : new DirectoryInfo(folder)
+        .EnumerateFileSystemInfos("*", new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1, AttributesToSkip = 0 })
+        .FirstOrDefault(entry => entry.LinkTarget is not null || (entry is FileInfo && FileStatus.IsPipeOrDevice(entry.FullName)))?.FullName;
+
     private static void RequireStopped(string directory)
     {
         // .NET cannot test the lock on macOS. The duplicate of a running store is merely incomplete.

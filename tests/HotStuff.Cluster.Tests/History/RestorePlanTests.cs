@@ -147,6 +147,18 @@ public sealed class RestorePlanTests : IDisposable
         }
     }
 
+    [PlatformFact(Needs.Unix)]
+    public void A_data_directory_whose_state_could_block_the_reader_is_named_and_still_supplies_its_blocks()
+    {
+        new Restoration(Plan(Archive("archive", Blocks)).History).Into(_files.File("data"), Chain.Genesis);
+        File.CreateSymbolicLink(Path.Combine(Directory.CreateDirectory(_files.File("data/state/checkpoint")).FullName, "CURRENT"), "/dev/zero");
+
+        var plan = Plan(Open("data"));
+
+        AssertReports("CURRENT is a link, a pipe or a device", plan);
+        AssertHas(Blocks[..10], plan);
+    }
+
     [Fact]
     public void The_owners_can_choose_an_earlier_height_or_time()
     {

@@ -25,7 +25,14 @@ internal sealed class StoreScan(ChainCopy copy, Genesis genesis, WorkProgress pr
             throw new StoreException((problem.Damage ?? problem.Message).Replace(duplicate, directory, StringComparison.Ordinal), problem);
         }
 
-        Add(store, new RocksDisk(Path.Combine(directory, "state"), CacheBytes));
+        var state = Path.Combine(directory, "state");
+        if (StoreFiles.FindSpecialFile(state) is { } special)
+        {
+            copy.Note($"{special} is a link, a pipe or a device, so the state is not read");
+            state = Path.Combine(duplicate, "state");
+        }
+
+        Add(store, new RocksDisk(state, CacheBytes));
     }
 
     public void Add(IReplicaStore store, IStateDisk disk)
