@@ -42,6 +42,25 @@ public sealed class ArchiveSafetyTests : IDisposable
         AssertAllBlocksIn(Archive);
     }
 
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(6, true)]
+    public void A_gap_before_a_new_branch_is_reported_although_abandoned_blocks_have_its_heights(int snapshot, bool hasGap)
+    {
+        Start();
+        Advance(12);
+        _node!.Dispose();
+        _blocks = new MemoryStore(Chain.Genesis.ChainId);
+        _blocks.Keep(Chain.Restored.HandoverOf(Epoch.Genesis)!);
+        _node = new ArchivedStore(_blocks, OpenDirectory("archive", "emptied"), Chain.Genesis, new KnownEpochs(Chain.Genesis, _blocks.Handovers));
+
+        _node.Restart(Chain.Kept[snapshot - 1]);
+        _node.Commit(Chain.Kept[snapshot..]);
+        _node.ArchiveSome();
+
+        Assert.Equal(hasGap, _node.Warnings.Any(line => line.StartsWith("the archive lacks the blocks", StringComparison.Ordinal)));
+    }
+
     [PlatformTheory(Needs.Linux)]
     [InlineData("deleted")]
     [InlineData("truncated")]

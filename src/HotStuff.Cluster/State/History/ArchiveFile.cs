@@ -43,6 +43,20 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
     /// <summary>Null if the file has left its directory since it was listed.</summary>
     public FileStream? TryOpenToRead() => TryOpen(Path) ?? TryOpen(FinishedPath);
 
+    /// <summary>The unverified records of one kind before any damage.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> IntactContents(RecordKind kind)
+    {
+        using var stream = TryOpenToRead();
+        if (stream is null)
+            yield break;
+        var records = new RecordFile(stream, Path, FileType);
+        for (var offset = records.Start; TryReadIntact(records, offset) is { } record; offset = record.Next)
+        {
+            if (record.Kind == kind)
+                yield return record.Content;
+        }
+    }
+
     /// <summary>The last block before any damage, and the offset after the last intact record.</summary>
     public (Block? Last, long End) ReadIntact(Genesis genesis)
     {

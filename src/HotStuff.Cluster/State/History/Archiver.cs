@@ -90,8 +90,6 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     {
         var branch = ArchiveFile.NextBranch(directory);
         warn($"the chain has abandoned archived blocks up to height {Files.Last!.Height.Number}, so the archive continues in {branch}");
-        if (Files.Last.Height < store.OldestHeight)
-            warn($"the archive lacks the blocks from the salvage to {store.OldestHeight.Number - 1}: this replica does not have them");
         Files.Finish();
         _files = new ArchiveAppender(branch, genesis, store.OldestHeight, Disk);
         _checkpointed = _proven = default;
@@ -104,10 +102,22 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
             return null;
         if (block.Height != next && (Files.Last is not null || ArchiveFile.BranchesOf(directory).Count == 1))
             warn($"the archive lacks the blocks {next.Number} to {oldest.Number - 1}, because this replica does not have them");
+        else if (block.Height != next && BranchesLackParentOf(block))
+            warn($"the archive lacks the blocks from the salvage to {oldest.Number - 1}, because this replica does not have them");
         if (block.Height != next || Files.OpenBytes >= FileBytes)
             Files.Finish();
         Files.Append(block, block.IsOpening ? store.Handovers[(int)block.Epoch.Number - 1] : null);
         return block;
+    }
+
+    /// <summary>Heights do not show a gap before a new branch, because abandoned blocks fill it. Cold storage counts as intact.</summary>
+    private bool BranchesLackParentOf(Block first)
+    {
+        var files = ArchiveFile.BranchesOf(directory).Select(branch => ArchiveFile.In(branch).FindLast(file => file.First < first.Height))
+            .OfType<ArchiveFile>().ToList();
+        var decoder = new HistoryProofs(genesis);
+        return files.Count > 0
+            && !files.SelectMany(file => file.IntactContents(RecordKind.Block)).Any(one => decoder.DecodeBlock(one)?.Id == first.Parent);
     }
 
     private void AppendCertificates(Block last)

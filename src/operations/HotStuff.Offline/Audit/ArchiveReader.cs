@@ -32,23 +32,10 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         foreach (var (index, file) in files.Index())
         {
             progress.Count("searched for epochs", "files", index, files.Count);
-            handovers.AddRange(HandoversIn(file));
+            handovers.AddRange(file.IntactContents(RecordKind.Handover).Select(one => HandoverCodec.TryDecode(one)).OfType<Handover>());
         }
 
         return handovers.OrderBy(handover => handover.End.Epoch);
-    }
-
-    private static IEnumerable<Handover> HandoversIn(ArchiveFile file)
-    {
-        using var stream = file.TryOpenToRead();
-        if (stream is null)
-            yield break;
-        var records = new RecordFile(stream, file.Path, ArchiveFile.FileType);
-        for (var offset = records.Start; ArchiveFile.TryReadIntact(records, offset) is { } record; offset = record.Next)
-        {
-            if (record.Kind == RecordKind.Handover && HandoverCodec.TryDecode(record.Content) is { } handover)
-                yield return handover;
-        }
     }
 
     /// <summary>Only the last epoch of a directory can have abandoned blocks, so one that reaches a later epoch takes priority.</summary>

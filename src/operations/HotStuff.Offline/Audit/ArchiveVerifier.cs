@@ -47,6 +47,13 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         };
         if (isValid)
             return;
+        if (record.Block is { } other && proofs.History.Excludes(other.Epoch, other.Height, other.Id))
+        {
+            throw FirstAltered() ?? new StoreException(
+                $"block {other.Height.Number} in {record.File} is altered, or was abandoned: the chain has another block at that height, "
+                + "so also name an archive that has it");
+        }
+
         throw FirstAltered() ?? new StoreException(record.Block is { } block
             ? $"block {block.Height.Number} in {record.File} is altered, or is not of the history that the earlier blocks have"
             : $"the record of kind {record.Kind} after block {Last.Height.Number} in {record.File} is altered");

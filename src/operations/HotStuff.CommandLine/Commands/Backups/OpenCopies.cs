@@ -42,6 +42,17 @@ internal sealed class OpenCopies(ClientOptions options, CommandFiles files, Canc
 
     public RestorePlan Plan(RestoreOptions choices) => new(options.Genesis, _copies, choices, files.Progress);
 
+    /// <summary>Returns a warning for each running observer that has more than these copies.</summary>
+    public async Task<IEnumerable<string>> FindNewerObserversAsync(RestorePlan plan)
+    {
+        if (plan.Epochs.Latest.Observers.IsEmpty)
+            return [];
+        // No validator may be left to prove the epoch that lists the observers.
+        var genesis = options.Genesis.Trusting(plan.Epochs.Since(Epoch.Genesis));
+        var informed = options with { Genesis = genesis, KnownEpoch = plan.Epochs.Latest, AsksObservers = true };
+        return RestoreChecks.NewerObservers(plan, await CurrentReplicas.AskAsync(informed, includeEvidence: false, cancellation));
+    }
+
     /// <summary>Prints lines that may quote names which another member chose.</summary>
     public void Report(IEnumerable<string> lines)
     {

@@ -56,7 +56,7 @@ internal sealed class RestoreCommand : FileCommand
         using var copies = new OpenCopies(options, files, cancellationToken);
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
-            : await CheckLossAsync(arguments, options, plan, cancellationToken);
+            : [.. await copies.FindNewerObserversAsync(plan), .. await CheckLossAsync(arguments, options, plan, cancellationToken)];
         copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
         if (saved is not null)
         {
@@ -86,21 +86,19 @@ internal sealed class RestoreCommand : FileCommand
             ? throw new ProblemException(whyNot)
             : [];
 
-    /// <summary>Returns what the owners must know. Without --lost-chain, no replica is asked, and an obstacle is only a warning.</summary>
+    /// <summary>Returns what the owners must know. Without --lost-chain, an obstacle is only a warning.</summary>
     private async Task<List<string>> CheckLossAsync(
         ParseResult arguments, ClientOptions options, RestorePlan plan, CancellationToken cancellation)
     {
         var consequences = new RestoreReport(plan).Consequences();
         var obstacle = plan.WhyNotLastEpoch ?? WhyLaterEpoch(arguments, options, plan.Epochs.Latest);
-        if (!arguments.GetValue(_lostChain))
-            return obstacle is null ? [.. consequences] : [$"warning: {obstacle}"];
-        if ((obstacle ?? RestoreChecks.WhyNotLost(plan.History, await AskAsync(options, plan, cancellation))) is { } whyNot)
+        if (arguments.GetValue(_lostChain)
+            && (obstacle ?? RestoreChecks.WhyNotLost(plan.History, await AskAsync(options, plan, cancellation))) is { } whyNot)
+        {
             throw new ProblemException(whyNot);
-        if (plan.Epochs.Latest.Observers.IsEmpty)
-            return [.. consequences];
-        // No validator is left to prove the epoch that lists the observers.
-        var informed = options with { Genesis = options.Genesis.Trusting(plan.Epochs.Since(Epoch.Genesis)), AsksObservers = true };
-        return [.. RestoreChecks.NewerObservers(plan, await AskAsync(informed, plan, cancellation)), .. consequences];
+        }
+
+        return obstacle is null ? [.. consequences] : [$"warning: {obstacle}"];
     }
 
     /// <summary>Epoch files are the only trace of a later epoch that the loss of all data directories leaves.</summary>

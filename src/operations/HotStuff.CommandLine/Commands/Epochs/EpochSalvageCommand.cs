@@ -128,7 +128,7 @@ internal sealed class EpochSalvageCommand : FileCommand
         if (plan.WhyNotLastEpoch is { } whyNot)
             throw new ProblemException(whyNot);
         var report = new RestoreReport(plan);
-        copies.Report(report.Findings().Concat(report.Consequences()));
+        copies.Report([.. report.Findings(), .. await copies.FindNewerObserversAsync(plan), .. report.Consequences()]);
         return plan.History.Certificate;
     }
 }
