@@ -84,12 +84,6 @@ public sealed record ProtocolLimits
     internal ChainFormat Format => new(SignedCommands, BatchDigests, TypedFormat);
 
     /// <summary>
-    /// The format that a new version of the rules brings by default, so that it begins in steps. Leaving format 1 changes the rights of
-    /// clients, so the owners must ask for that.
-    /// </summary>
-    internal int TypedFormatOfNextVersion => TypedFormat == 2 ? 3 : TypedFormat;
-
-    /// <summary>
     /// Whether voters enforce <see cref="ReplicaOptions.MaxBlockAge"/>. The bound needs all honest replicas, and no binary without the rule
     /// can run this format.
     /// </summary>

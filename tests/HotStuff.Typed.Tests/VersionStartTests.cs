@@ -96,16 +96,16 @@ public sealed class VersionStartTests
     }
 
     [Theory]
-    [InlineData(2, 2, null, 3)]
-    [InlineData(2, 2, 2, 2)]
+    [InlineData(2, 2, null, 2)]
+    [InlineData(2, 2, 3, 3)]
     [InlineData(2, 1, null, 2)]
     [InlineData(1, 2, null, 1)]
     [InlineData(1, 2, 3, 3)]
-    public void A_draft_of_a_new_version_moves_typed_format_2_to_3_or_warns(int format, int version, int? asked, int expected)
+    public void A_draft_of_a_new_version_keeps_the_typed_format_unless_asked_and_warns_of_an_old_one(int format, int version, int? asked, int expected)
     {
         var current = FirstEpoch(format);
 
-        var next = NextEpoch.DraftWithObservers(current, observers: null, stateMachineVersion: version, typedFormat: asked).Configuration;
+        var next = NextEpoch.Draft(current, limits: current.Limits with { TypedFormat = asked ?? format }, stateMachineVersion: version).Configuration;
 
         Assert.Equal(expected, next.Limits.TypedFormat);
         Assert.Equal(
@@ -133,7 +133,7 @@ public sealed class VersionStartTests
         await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new()
         {
             Chain = ChainOptions.Default,
-            TypedFormat = 2,
+            TypedFormat = 3,
             Replicas = 1,
             Configure = (_, host) => host.Configuration["HotStuff:State:Store"] = "disk",
         });

@@ -66,13 +66,9 @@ public sealed class NextEpoch
         ProtocolLimits? limits = null,
         int? stateMachineVersion = null,
         IEnumerable<string>? commitments = null,
-        Salvage? salvage = null,
-        int? typedFormat = null)
+        Salvage? salvage = null)
     {
         ArgumentNullException.ThrowIfNull(current);
-        typedFormat ??= Math.Max(
-            limits?.TypedFormat ?? 1,
-            stateMachineVersion > current.StateMachineVersion ? current.Limits.TypedFormatOfNextVersion : current.Limits.TypedFormat);
         var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
         observers ??= current.Observers.ExceptBy(members.Select(member => member.Replica), observer => observer.Replica);
         ImmutableArray<Validator> observing = [.. observers.OrderBy(observer => observer.Replica)];
@@ -89,7 +85,7 @@ public sealed class NextEpoch
             Limits = (limits ?? current.Limits) with
             {
                 BatchDigests = current.Limits.BatchDigests,
-                TypedFormat = typedFormat.Value,
+                TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
                 History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
             },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,

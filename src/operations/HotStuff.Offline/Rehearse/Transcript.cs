@@ -92,13 +92,13 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
 
     public void End(Height height, Digest state) => lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
 
-    /// <summary>After <see cref="End"/>, begins the machine's later versions in the format that a draft would choose.</summary>
+    /// <summary>After <see cref="End"/>, begins the machine's later versions in the chain's typed format.</summary>
     public void BeginVersions(ReplicatedState state, TimeProvider time, WorkProgress progress)
     {
         if (machine is not IVersionedMachine versioned)
             return;
         _difference?.Detach();
-        var limits = state.Limits with { TypedFormat = state.Limits.TypedFormatOfNextVersion };
+        var limits = state.Limits;
         var context = new CommandContext
         {
             Height = state.Height,

@@ -126,8 +126,7 @@ internal sealed class EpochDraftCommand : HostCommand
             arguments.GetValue(_leaders),
             owners.AddTo(_limits.ReadNext(arguments, current.Limits), current),
             arguments.GetValue(_version),
-            members?.Commitments,
-            typedFormat: arguments.GivenValue(_limits.TypedFormat));
+            members?.Commitments);
         next = moves.ListIn(next, current);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
