@@ -98,6 +98,25 @@ public sealed class OneHistoryTests : IDisposable
     }
 
     [Fact]
+    public void An_observer_that_keeps_its_epoch_file_accepts_the_later_keys_of_a_validator()
+    {
+        using var own = ReplicaKeys.Create(Chain.First.Latest, new ReplicaId(4)).CreateSigner();
+        var self = new Validator(own.Replica, own.IdentityKey, own.ShareKey, PortPlan.Default.Local(4));
+        var (blocks, joined) = Chain.End(Chain.Lost, NextEpoch.DraftWithObservers(Chain.First.Latest, [self]));
+        var keys = ReplicaKeys.Create(joined.Latest, new ReplicaId(0));
+        using var renewed = keys.CreateSigner();
+        var rotation = NextEpoch.Draft(joined.Latest, joined.Latest.Validators.SetItem(0, keys.Describe(joined.Latest.Validators[0].Address)));
+        var closing = Chain.Child(blocks[^1], rotation.ToChange(Chain.Genesis.Limits));
+        joined.EndAt(closing, rotation, Chain.Signers).Since(Epoch.Genesis).ToList().ForEach(handover => _store.Keep(handover));
+        _store.Commit([.. blocks, closing, Block.Opening(Chain.Genesis.ChainId, closing)]);
+
+        var epochs = NodeEpochs.Open(
+            NodeSettings.From(NodeConfiguration.Reference), Chain.Genesis, own, _store, new(Chain.Genesis, _store.Handovers), joined.Latest, 1, HostRuntime.Default);
+
+        Assert.Equal([true, false], new[] { renewed, Chain.Signers[0] }.Select(peer => epochs.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+    }
+
+    [Fact]
     public void A_backup_of_the_lost_history_neither_seeds_a_replica_nor_verifies_with_a_recent_genesis_file()
     {
         using var lost = Chain.BackupOf(Chain.Lost, Chain.First);

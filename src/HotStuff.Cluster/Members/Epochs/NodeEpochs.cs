@@ -340,8 +340,8 @@ internal sealed class NodeEpochs
         if (Known.Chain.Find(new Epoch(_current.Epoch.Number - 1)) is { } before)
             Note(before);
         Note(_current);
-        // A joining replica's peers may have changed keys since the last epoch it knows.
-        if (_next is not null && _current.Find(_self) is null)
+        // A joining replica's peers may have changed keys since the last epoch it knows. An observer keeps its file after that epoch.
+        if (_next?.Epoch > _current.Epoch && _current.Find(_self) is null)
             Note(_next);
         _identities = identities.ToImmutable();
 
