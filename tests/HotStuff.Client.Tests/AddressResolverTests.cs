@@ -1,6 +1,5 @@
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster;
-using HotStuff.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

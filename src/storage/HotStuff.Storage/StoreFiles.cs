@@ -27,9 +27,12 @@ internal static class StoreFiles
     }
 
     /// <summary>Finds an entry in a folder of databases whose read may never end; null if there is none.</summary>
-    public static string? FindSpecialFile(string folder) => !Directory.Exists(folder) ? null : new DirectoryInfo(folder)
-        .EnumerateFileSystemInfos("*", new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1, AttributesToSkip = 0 })
-        .FirstOrDefault(entry => entry.LinkTarget is not null || (entry is FileInfo && FileStatus.IsPipeOrDevice(entry.FullName)))?.FullName;
+    public static string? FindSpecialFile(string folder)
+    {
+        var depth = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1, AttributesToSkip = FileAttributes.None };
+        return (Directory.Exists(folder) ? new DirectoryInfo(folder).EnumerateFileSystemInfos("*", depth) : [])
+            .FirstOrDefault(one => one.LinkTarget is not null || (one is FileInfo && FileStatus.IsPipeOrDevice(one.FullName)))?.FullName;
+    }
 
     private static void RequireStopped(string directory)
     {

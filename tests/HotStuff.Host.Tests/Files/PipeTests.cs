@@ -139,6 +139,7 @@ public sealed class PipeTests : IDisposable
         using var shell = TestProcess.Start(new ProcessStartInfo("bash", ["-e", "-o", "pipefail", "-c", script])
         {
             WorkingDirectory = PathOf(""),
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment =
