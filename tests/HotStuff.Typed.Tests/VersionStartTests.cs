@@ -117,7 +117,7 @@ public sealed class VersionStartTests
     public void Typed_format_3_is_not_submitted_to_replicas_that_lack_it()
     {
         var current = FirstEpoch(format: 2);
-        var next = NextEpoch.Draft(current, stateMachineVersion: 2).Configuration;
+        var next = NextEpoch.Draft(current, limits: current.Limits with { TypedFormat = 3 }).Configuration;
         string? ObjectionOf(string version) => new EpochReadiness(
             new ChainStatus(current, [new() { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = version }]),
             next).WhyItWouldStop;
