@@ -63,8 +63,7 @@ public static class FreePorts
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // Bind like a server, so that lingering connections of an earlier run do not count.
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+            // .NET already ignores lingering connections. Its option ReuseAddress would also let two listeners share the port.
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             socket.Listen(1);
             return socket;
