@@ -32,6 +32,8 @@ internal static class KnownBounds
             (settings.Sync.MaxBlocks, ["Descent._newestFirst"]),
             // For each of its last proposals, a leader notes which batches it has sent to which peer.
             (epochs.Max(epoch => (long)epoch.Committee.Size * epoch.Limits.MaxBlockCommands), ["ProposalCompactor._proposed"]),
+            // Lanes have the mempool's limit in bytes, and hold batches.
+            (settings.Bounds.MempoolBytes / 64, ["Lane.Entries", "Lanes._byKey", "Lanes._byExpiry"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
