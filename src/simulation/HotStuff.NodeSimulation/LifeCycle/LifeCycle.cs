@@ -141,6 +141,8 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             await Process.Delay(dice.Between(Pause, 3 * Pause));
         }
 
-        await Owners.ChangeAsync("version 2", NextEpoch.Draft(Current, stateMachineVersion: 2));
+        // The owners follow the review's advice, unless that would change the clients' rights.
+        var limits = Current.Limits.TypedFormat == 2 ? Current.Limits with { TypedFormat = 3 } : null;
+        await Owners.ChangeAsync("version 2", NextEpoch.Draft(Current, limits: limits, stateMachineVersion: 2));
     }
 }

@@ -83,9 +83,7 @@ internal sealed class Operator
     /// <summary>Activates a version that all replicas already have.</summary>
     public void Activate(int version, Action activated) => Enqueue($"version {version}", async () =>
     {
-        // The owners follow the review's advice, unless that would change the clients' rights.
-        var limits = Current.Limits.TypedFormat == 2 ? Current.Limits with { TypedFormat = 3 } : null;
-        await ChangeAsync($"version {version}", NextEpoch.Draft(Current, limits: limits, stateMachineVersion: version));
+        await ChangeAsync($"version {version}", NextEpoch.Draft(Current, stateMachineVersion: version));
         activated();
     });
 
