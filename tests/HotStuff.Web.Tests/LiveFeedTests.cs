@@ -65,8 +65,9 @@ public sealed class LiveFeedTests
 
         foreach (var watcher in watchers)
             await watcher.DisposeAsync();
-        while (server.Node.Feed.IsWatched)
-            await Task.Delay(10, bound.Token);
+        await Eventually.Holds(async () => (await server.Client.GetStringAsync(new Uri("/metrics", UriKind.Relative), bound.Token))
+            .Split('\n').Single(line => line.StartsWith("hotstuff_watchers", StringComparison.Ordinal)).Split(' ')[1] == "0");
+        Assert.False(server.Node.Feed.IsWatched);
         await using var next = await Watch.StartAsync(server, bound.Token);
         await next.NextAsync("node");
     }
