@@ -78,6 +78,9 @@ public sealed record ProtocolLimits
     /// </summary>
     internal int History { get; init; }
 
+    /// <summary>Whose the authorities and replicas are (<c>owners</c> in a genesis or epoch file).</summary>
+    internal OwnerList Owners { get; init; } = OwnerList.Empty;
+
     /// <summary><see cref="MaxResultBytes"/>, or its default.</summary>
     internal long KeptResultBytes => MaxResultBytes ?? (64L * MaxBlockBytes);
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Cluster;
+using Member = Akka.Cluster.Member;
 
 namespace HotStuff.Cluster;
 

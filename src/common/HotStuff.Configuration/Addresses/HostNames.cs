@@ -87,5 +87,8 @@ internal static class HostNames
     /// <summary>Formats a host for URLs and Akka addresses.</summary>
     public static string InAddress(string host) => host.Contains(':', StringComparison.Ordinal) && host[0] != '[' ? $"[{host}]" : host;
 
+    public static bool IsLoopback(string host) =>
+        IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : host is "localhost";
+
     public static string WithPort(string host, int port) => string.Create(CultureInfo.InvariantCulture, $"{InAddress(host)}:{port}");
 }

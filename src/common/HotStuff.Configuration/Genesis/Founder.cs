@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Configuration;
 
 /// <summary>An owner whose member file is in the genesis file. <c>hotstuff member check</c> has verified that file.</summary>
@@ -8,6 +10,10 @@ internal sealed record Founder(string Name, string IdentityKey, string? Authorit
 
     public static Founder Decode(JsonFields member) =>
         new(member.Text("name"), member.Text("identityKey"), member.OptionalText("authority")) { Json = member.Json };
+
+    /// <summary>The founders as they were in epoch 0. A genesis file has their member files in the order of their replicas.</summary>
+    public static IEnumerable<ListedOwner> AsOwners(IEnumerable<Founder> founders) =>
+        founders.Select((founder, i) => ListedOwner.Joining(founder.Name, founder.IdentityKey, founder.Authority, new ReplicaId(i)));
 
     /// <summary>Says what an epoch takes from this owner; null if nothing. A drafter could pair one's replica with another's key.</summary>
     public string? LossIn(EpochTerms current, EpochTerms next)

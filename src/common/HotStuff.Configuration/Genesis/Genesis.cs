@@ -96,6 +96,9 @@ public sealed class Genesis
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
 
+    /// <summary>The owners' names, from the latest epoch that the caller knows; by default epoch 0.</summary>
+    internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => new((epoch?.Limits ?? Limits).Owners, Founder.AsOwners(Founders));
+
     /// <summary>A copy with other <see cref="Handovers"/>.</summary>
     internal Genesis Trusting(IEnumerable<Handover> handovers)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -8,7 +9,7 @@ internal sealed class MemberCreateCommand : HostCommand
 {
     public const string AuthorityFile = "authority.key";
 
-    private readonly Argument<string> _name = new("NAME") { Description = $"The owner's name: {Member.AllowedName}" };
+    private readonly Argument<string> _name = new("NAME") { Description = $"The owner's name: {ListedOwner.AllowedName}" };
     private readonly Option<string?> _host = NewOption.OptionalText(
         "--host", "The host name or address by which the other members and all clients reach your replica", "HOST");
 
@@ -39,8 +40,8 @@ internal sealed class MemberCreateCommand : HostCommand
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var name = arguments.GetRequiredValue(_name);
-        if (!Member.IsName(name))
-            throw ProblemException.Usage($"NAME is '{name}'; allowed: {Member.AllowedName}");
+        if (!ListedOwner.IsName(name))
+            throw ProblemException.Usage($"NAME is '{name}'; allowed: {ListedOwner.AllowedName}");
         var address = AddressOf(arguments);
         var directory = arguments.GetRequiredValue(_out);
         var memberFile = Path.Combine(directory, $"{name}.member.json");

@@ -75,7 +75,7 @@ internal sealed record Deployment(
     private static string[] StartOf(ReplicaMachine machine, string folder)
     {
         var host = machine.Validator.Address.Host;
-        if (!ReplicaMachine.IsLoopback(host))
+        if (!HostNames.IsLoopback(host))
         {
             return machine.IsIndependent ? [$"sudo sh {folder}/install"] :
             [

@@ -158,8 +158,8 @@ internal sealed class ProvisionCommand : HostCommand
                 $"{_hosts.Name} has '{Deployment.Operator}', which is reserved for the operator's folder; choose another name");
         if (hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(host => host.Count() > 1) is { } twice)
             throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed: one replica on each machine");
-        var isLocal = hosts.All(ReplicaMachine.IsLoopback);
-        if (hosts.FirstOrDefault(host => HostNames.IsAnyAddress(host) || (!isLocal && ReplicaMachine.IsLoopback(host))) is { } unreachable)
+        var isLocal = hosts.All(HostNames.IsLoopback);
+        if (hosts.FirstOrDefault(host => HostNames.IsAnyAddress(host) || (!isLocal && HostNames.IsLoopback(host))) is { } unreachable)
             throw ProblemException.Usage($"{_hosts.Name} has '{unreachable}'; allowed: addresses that the other machines can reach");
         if (areServices && hosts.FirstOrDefault(host => !KubernetesFiles.CanBeService(host)) is { } other)
         {

@@ -51,20 +51,17 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public string? EpochFileName => Epoch is null ? null : EpochFile.NameOf(Epoch.Configuration.Epoch);
 
     // Replicas on one machine share port numbers, so each binds its own loopback address.
-    private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host : IsIPv6 ? "::" : "0.0.0.0";
+    private string BindHost => HostNames.IsLoopback(validator.Address.Host) ? validator.Address.Host : IsIPv6 ? "::" : "0.0.0.0";
 
     private bool IsIPv6 =>
         IPAddress.TryParse(validator.Address.Host, out var address) ? address.AddressFamily == AddressFamily.InterNetworkV6 : namesAreIPv6;
 
     // The signer listens on loopback, so that other machines cannot reach it.
     private string SignerAddress =>
-        HostNames.WithPort(IsLoopback(validator.Address.Host) ? validator.Address.Host : "127.0.0.1", signerPort ?? 0);
+        HostNames.WithPort(HostNames.IsLoopback(validator.Address.Host) ? validator.Address.Host : "127.0.0.1", signerPort ?? 0);
 
     /// <summary>Some file systems forbid colons in names.</summary>
     public static string FolderOf(string host) => host.Replace(':', '-');
-
-    public static bool IsLoopback(string host) =>
-        IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : host is "localhost";
 
     /// <summary>Whether a path is absolute, and needs no quoting in a unit, a shell script or a manifest.</summary>
     public static bool IsPlainPath(string path) =>

@@ -1,10 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using NSec.Cryptography;
 
-namespace HotStuff.CommandLine;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// A verified member file: what an owner says about itself. Its identity key signs it, so nobody else can change it. Its authority key
@@ -12,7 +11,6 @@ namespace HotStuff.CommandLine;
 /// </summary>
 internal sealed class Member
 {
-    public const string AllowedName = "1 to 32 small letters, digits and hyphens, starting with a letter";
     public const string AllowedHost = "an ASCII host name or an IP address that the other members can reach";
 
     private const int FileVersion = 1;
@@ -46,11 +44,6 @@ internal sealed class Member
     /// <summary>The public key of the owner's authority, if it has one.</summary>
     public string? Authority { get; }
 
-    // One alphabet and one case, so that no name can imitate another.
-    public static bool IsName(string name) =>
-        name is [>= 'a' and <= 'z', ..] and { Length: <= 32 }
-        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
-
     public static bool IsHost(string host) =>
         HostNames.TryParse(host, out var normal, out _) && normal == host && !HostNames.IsAnyAddress(host)
         && host.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '.' or '-' or '_' or ':');
@@ -72,7 +65,7 @@ internal sealed class Member
     public static Member Decode(JsonFields fields)
     {
         fields.Integer("version", FileVersion, FileVersion);
-        var name = Text("name", IsName, AllowedName);
+        var name = Text("name", ListedOwner.IsName, ListedOwner.AllowedName);
         var signatures = Text("signatures", SignatureSuites.Names.Contains, string.Join(", ", SignatureSuites.Names));
         var suite = SignatureSuites.Get(signatures);
         Text("host", IsHost, AllowedHost);
@@ -135,7 +128,7 @@ internal sealed class Member
     /// <summary>A loopback host would make the other members' replicas connect to ports of their own machines.</summary>
     public void RequireReachableFrom(IEnumerable<Validator> others)
     {
-        if (ReplicaMachine.IsLoopback(Address.Host) && !others.All(other => ReplicaMachine.IsLoopback(other.Address.Host)))
+        if (HostNames.IsLoopback(Address.Host) && !others.All(other => HostNames.IsLoopback(other.Address.Host)))
             throw new ConfigurationProblemException($"the host of {Name} is {Address.Host}; allowed: {AllowedHost}");
     }
 
