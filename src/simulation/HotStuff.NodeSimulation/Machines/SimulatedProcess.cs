@@ -141,7 +141,7 @@ internal sealed class SimulatedProcess : HostRuntime
 
     public Task Delay(TimeSpan duration) => Task.Delay(duration, Time, CancellationToken.None);
 
-    private sealed class Context(SimulatedProcess process) : SynchronizationContext
+    private sealed class Context(SimulatedProcess process) : OwnContext
     {
         // No random wait: a call from another thread must only be recorded, and must not use the dice.
         public override void Post(SendOrPostCallback d, object? state) => process.Schedule(TimeSpan.Zero, () => d(state));
