@@ -5,14 +5,20 @@ internal sealed class ActorSnapshots(Space space, string id)
 {
     private readonly Uploads _uploads = new(space);
 
-    /// <summary>Of two snapshots with one sequence number, the one with the later time is kept.</summary>
-    public EventStatus Save(long sequence, long ticks, Blob blob, long height)
+    /// <summary>
+    /// With <paramref name="saves"/>, the snapshot is stored only if no other has been since the client read that count, so a delayed
+    /// command has no effect. Without it, of two snapshots with one sequence number the one with the later time is kept.
+    /// </summary>
+    public EventStatus Save(long sequence, long ticks, Blob blob, long? saves, long height)
     {
         var old = Find(sequence);
         if (old?.Upload == blob.Upload)
             return space.Repeat();
-        if (old?.Ticks > ticks)
+        if (saves is null && old?.Ticks > ticks)
             return EventStatus.Ok;
+        var head = Head.Of(space, id);
+        if (saves is not null && saves != head.Saves)
+            return EventStatus.Conflict;
         if (!_uploads.IsReady(blob))
             return EventStatus.Missing;
         if (old is not null)
@@ -21,6 +27,8 @@ internal sealed class ActorSnapshots(Space space, string id)
         var info = new SnapshotInfo(sequence, ticks, blob.Upload, blob.Uploaded + blob.Tail.Length);
         space.Put(EntryKind.Snapshot, id, sequence, info.Write().Span);
         new EventLog(space).Register(id, height);
+        if (saves is not null)
+            (head with { Saves = head.Saves + 1 }).Save(space, id);
         return EventStatus.Ok;
     }
 

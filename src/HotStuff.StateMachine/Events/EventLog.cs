@@ -45,7 +45,7 @@ internal sealed class EventLog(Space space)
         }
 
         Save(totals with { Offset = offset });
-        Save(id, new Head(events[^1].Sequence, head.Deleted, digest));
+        Save(id, head with { Highest = events[^1].Sequence, Digest = digest });
         return EventStatus.Ok;
     }
 
@@ -60,11 +60,13 @@ internal sealed class EventLog(Space space)
         Save(id, HeadOf(id));
     }
 
-    /// <summary>Returns whether more events may be left.</summary>
-    public bool Delete(string id, long last)
+    /// <summary>Returns whether more events may be left. With <paramref name="isAtomic"/>, those are hidden from readers.</summary>
+    public bool Delete(string id, long last, bool isAtomic)
     {
         var (head, steps) = (HeadOf(id), 0);
-        foreach (var (sequence, value) in space.Scan(EntryKind.Event, id, head.Deleted, last).TakeWhile(_ => steps < MaxSteps))
+        var removed = head.Deleted - head.Hidden;
+        last = Math.Max(head.Deleted, Math.Min(last, head.Highest));
+        foreach (var (sequence, value) in space.Scan(EntryKind.Event, id, removed, last).TakeWhile(_ => steps < MaxSteps))
         {
             var record = EventRecord.Read(value);
             space.Delete(EntryKind.Event, id, sequence);
@@ -72,37 +74,45 @@ internal sealed class EventLog(Space space)
             foreach (var tag in record.Tags)
                 space.Delete(EntryKind.Tag, tag, record.Offset);
             steps += 2 + record.Tags.Length + (record.Payload.Length / 4096);
-            head = head with { Deleted = sequence };
+            removed = sequence;
         }
 
         if (steps == 0)
             return false;
         var totals = ReadTotals();
         Save(totals with { Deletions = totals.Deletions + 1 });
-        Save(id, head);
+        var mark = isAtomic ? last : removed;
+        Save(id, head with { Deleted = mark, Hidden = mark - removed });
         return steps >= MaxSteps;
     }
 
     /// <summary>A read without a block only guarantees a state with the same response, so deletions must change the response.</summary>
-    public (long Position, long Deletions) End(EventIndex index, string name) => index switch
+    public (long Position, long Deletions, long Saves) End(EventIndex index, string name) => index switch
     {
-        EventIndex.ById when HeadOf(name) is var head => (head.Highest, head.Deleted),
-        EventIndex.ByTag or EventIndex.All when ReadTotals() is var totals => (totals.Offset, totals.Deletions),
-        _ => (ReadTotals().Ids, 0),
+        EventIndex.ById when HeadOf(name) is var head => (head.Highest, head.Deleted, head.Saves),
+        EventIndex.ByTag or EventIndex.All when ReadTotals() is var totals => (totals.Offset, totals.Deletions, 0),
+        _ => (ReadTotals().Ids, 0, 0),
     };
 
     public EventStatus Page(EventIndex index, string name, long first, long last, WireWriter response)
     {
-        if (last > End(index, name).Position)
+        var (end, deletions, _) = End(index, name);
+        if (last > end)
             return EventStatus.Missing;
         var (page, steps) = (new WireWriter(), 0);
+        first = index == EventIndex.ById ? Math.Max(first, deletions + 1) : first;
         foreach (var (position, value) in space.Scan((EntryKind)index, name, first, last))
         {
             var (_, id, sequence) = index == EventIndex.ById
                 ? (0, "", position)
                 : Pointer(index == EventIndex.ByTag ? space.Read(EntryKind.Offset, "", position) : value);
-            var record = index is EventIndex.ById or EventIndex.Ids ? value : space.Read(EntryKind.Event, id, sequence);
-            if (page.Text(id).Number(sequence).Bytes(record.Rest.Span).Length < EventLimits.PageBytes && ++steps < MaxSteps)
+            if (index == EventIndex.ById || deletions == 0 || sequence > HeadOf(id).Deleted)
+            {
+                var record = index is EventIndex.ById or EventIndex.Ids ? value : space.Read(EntryKind.Event, id, sequence);
+                page.Text(id).Number(sequence).Bytes(record.Rest.Span);
+            }
+
+            if (page.Length < EventLimits.PageBytes && ++steps < MaxSteps)
                 continue;
             last = position;
             break;
@@ -156,11 +166,7 @@ internal sealed class EventLog(Space space)
         return from.IsComplete ? events : null;
     }
 
-    private Head HeadOf(string id)
-    {
-        var head = space.Read(EntryKind.Head, id);
-        return new Head(head.Number(), head.Number(), head.Bytes());
-    }
+    private Head HeadOf(string id) => Head.Of(space, id);
 
     private Totals ReadTotals()
     {
@@ -168,13 +174,10 @@ internal sealed class EventLog(Space space)
         return new Totals(totals.Number(), totals.Number(), totals.Number());
     }
 
-    private void Save(string id, Head head) => space.Put(
-        EntryKind.Head, id, 0, new WireWriter().Number(head.Highest).Number(head.Deleted).Bytes(head.Digest.Span).Span);
+    private void Save(string id, Head head) => head.Save(space, id);
 
     private void Save(Totals totals) =>
         space.Put(EntryKind.Totals, "", 0, new WireWriter().Number(totals.Offset).Number(totals.Ids).Number(totals.Deletions).Span);
-
-    private readonly record struct Head(long Highest, long Deleted, ReadOnlyMemory<byte> Digest);
 
     private readonly record struct Totals(long Offset, long Ids, long Deletions);
 }

@@ -11,7 +11,7 @@ namespace HotStuff.StateMachine.Events;
 /// </remarks>
 internal enum EventOperation
 {
-    /// <summary>Index. Returns the last position, and a number that changes with each deletion.</summary>
+    /// <summary>Index. Returns the last position, a number that changes with each deletion, and an id's count of saves unless 0.</summary>
     End = 64,
 
     /// <summary>Highest sequence number. Returns the newest <see cref="SnapshotInfo"/> records up to it.</summary>
@@ -55,6 +55,12 @@ internal enum EventOperation
 
     /// <summary>Holder.</summary>
     Release,
+
+    /// <summary>As <see cref="SaveSnapshot"/>, followed by the count of saves from <see cref="End"/>. Needs typed format 3.</summary>
+    ReplaceSnapshot,
+
+    /// <summary>Removes the named upload, unless a snapshot owns it. Needs typed format 3.</summary>
+    Discard,
 }
 
 /// <summary>The first field of a response. A failure has no other fields.</summary>

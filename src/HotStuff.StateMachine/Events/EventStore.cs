@@ -38,6 +38,9 @@ public sealed class EventStore : StoredStateMachine
     /// <inheritdoc/>
     protected override void OnQuery(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Run(query, block: null, result);
 
+    // Replicas of 0.3.0 can run every earlier format. There, all commands must have their results and effects, even those they reject.
+    private static bool HasFormat3(in CommandContext context) => context.TypedFormat >= 3;
+
     private static (EventOperation Operation, string Space) Header(WireReader request) =>
         ((EventOperation)request.Number(byte.MaxValue), request.Text(EventLimits.SpaceBytes));
 
@@ -62,14 +65,16 @@ public sealed class EventStore : StoredStateMachine
         switch (operation)
         {
             case EventOperation.End:
-                var (position, deletions) = log.End(from.Index(), name);
+                var (position, deletions, saves) = log.End(from.Index(), name);
                 response.Number(position).Number(deletions);
+                if (saves > 0)
+                    response.Number(saves);
                 break;
             case EventOperation.Snapshots:
                 new ActorSnapshots(space, name).List(from.Number(), response);
                 break;
             case EventOperation.Lease:
-                response.Raw(space.Read(EntryKind.Lease, name).Rest.Span);
+                new Leases(space).Read(name, response);
                 break;
             case EventOperation.Page:
                 status = log.Page(from.Index(), name, from.Number(), from.Number(), response);
@@ -98,38 +103,32 @@ public sealed class EventStore : StoredStateMachine
             case EventOperation.Append:
                 return new EventLog(space).Append(name, from, context);
             case EventOperation.Delete when from.Number() is var last && from.IsComplete:
-                response.Flag(new EventLog(space).Delete(name, last));
+                response.Flag(new EventLog(space).Delete(name, last, isAtomic: HasFormat3(context)));
                 return EventStatus.Ok;
             case EventOperation.Upload when (from.Number(), from.Bytes(EventLimits.PageBytes)) is var (position, part) && from.IsComplete:
                 return new Uploads(space).Add(name, position, part.Span, context.Height.Number);
-            case EventOperation.SaveSnapshot when (from.Number(), from.Number(DateTime.MaxValue.Ticks)) is var (sequence, ticks)
-                && Blob.Read(from, EventLimits.SnapshotBytes) is { Tail.Length: <= EventLimits.PageBytes } blob && from.IsComplete:
-                return new ActorSnapshots(space, name).Save(sequence, ticks, blob, context.Height.Number);
+            case EventOperation.Discard when HasFormat3(context) && from.IsComplete:
+                new Uploads(space).Discard(name);
+                return EventStatus.Ok;
+            case EventOperation.SaveSnapshot:
+            case EventOperation.ReplaceSnapshot when HasFormat3(context):
+                return SaveSnapshot(operation, new ActorSnapshots(space, name), from, context.Height.Number);
             case EventOperation.DeleteSnapshot when (from.Number(), from.Text()) is var (sequence, upload) && from.IsComplete:
                 new ActorSnapshots(space, name).Delete(sequence, upload);
                 return EventStatus.Ok;
             case EventOperation.Acquire or EventOperation.Renew or EventOperation.Release:
-                return ChangeLease(operation, space, name, from, response);
+                return new Leases(space).Change(operation, name, from, response, remembers: HasFormat3(context));
             default:
                 return EventStatus.Malformed;
         }
     }
 
-    // Block time plays no part, because a faulty leader can make it lag. Contenders measure the timeout on their own clocks.
-    private static EventStatus ChangeLease(EventOperation operation, Space space, string name, WireReader from, WireWriter response)
+    private static EventStatus SaveSnapshot(EventOperation operation, ActorSnapshots snapshots, WireReader from, long height)
     {
-        var (lease, caller) = (LeaseState.Read(space.Read(EntryKind.Lease, name)), from.Text());
-        var acquires = operation == EventOperation.Acquire;
-        var (timeout, expired) = acquires ? (from.Number(EventLimits.LeaseTicks), from.Number()) : (lease.TimeoutTicks, 0);
-        if (!from.IsComplete || caller.Length == 0)
-            return EventStatus.Malformed;
-        if (lease.Holder == caller || (acquires && (lease.Holder.Length == 0 || lease.Version == expired)))
-        {
-            lease = new LeaseState(lease.Version + 1, operation == EventOperation.Release ? "" : caller, timeout);
-            space.Put(EntryKind.Lease, name, 0, lease.Write().Span);
-        }
-
-        response.Raw(lease.Write().Span);
-        return EventStatus.Ok;
+        var (sequence, ticks, blob) = (from.Number(), from.Number(DateTime.MaxValue.Ticks), Blob.Read(from, EventLimits.SnapshotBytes));
+        long? saves = operation == EventOperation.ReplaceSnapshot ? from.Number() : null;
+        return from.IsComplete && blob.Tail.Length <= EventLimits.PageBytes
+            ? snapshots.Save(sequence, ticks, blob, saves, height)
+            : EventStatus.Malformed;
     }
 }

@@ -10,12 +10,12 @@ internal enum EntryKind
     Offset,   // offset: height, id, sequence number, tags
     Id,       // id number: height, id
     Totals,   // last offset, last id number, count of deletions
-    Head,     // id: highest and highest deleted sequence number, digest of the last write
+    Head,     // id: Head
     Snapshot, // id, sequence number: SnapshotInfo
     Upload,   // upload: number of its Pending entry (0 once a snapshot owns it), bytes, parts
     Part,     // upload, byte position: bytes
     Pending,  // serial number: height, upload
-    Lease,    // name: LeaseState
+    Lease,    // name: LeaseState, digests of the last holders that released it
 }
 
 /// <summary>The entries of one application. A key consists of the space, a kind, a name and a number.</summary>

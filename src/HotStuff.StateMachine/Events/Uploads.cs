@@ -58,6 +58,12 @@ internal sealed class Uploads(Space space)
         Save(blob.Upload, pending: 0, bytes + blob.Tail.Length, parts + 1);
     }
 
+    public void Discard(string name)
+    {
+        if (Find(name).Pending > 0)
+            Remove(name);
+    }
+
     public void Remove(string name)
     {
         foreach (var position in space.Scan(EntryKind.Part, name).Select(part => part.Number).ToList())
