@@ -37,7 +37,8 @@ function chainIdOf(genesis) {
     ...genesis.checkpoints === undefined ? [] : [field(Buffer.from(genesis.checkpoints))],
     ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))],
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
-    ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))]);
+    ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))],
+    ...genesis.stateMachine === undefined ? [] : [field(Buffer.from(`m:${genesis.stateMachine}`))]);
 }
 
 // f of 3f+1 validators may be Byzantine, or f of 5f-1 if blocks commit after one round of votes.

@@ -53,4 +53,7 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
 
     /// <summary>A typed state machine spreads the new indexes and the migrations of a version over many blocks.</summary>
     public bool BeginsVersionsInSteps => typedFormat >= 3;
+
+    /// <summary>Whether every binary that can follow the chain knows <see cref="ProtocolLimits.StateMachine"/>.</summary>
+    public bool MayNameStateMachine => typedFormat >= 3;
 }

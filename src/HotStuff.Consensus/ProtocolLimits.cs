@@ -81,6 +81,9 @@ public sealed record ProtocolLimits
     /// <summary>Whose the authorities and replicas are (<c>owners</c> in a genesis or epoch file).</summary>
     internal OwnerList Owners { get; init; } = OwnerList.Empty;
 
+    /// <summary>The name of the state machine (<c>stateMachine</c> in the genesis file); null if the chain names none.</summary>
+    internal string? StateMachine { get; init; }
+
     /// <summary><see cref="MaxResultBytes"/>, or its default.</summary>
     internal long KeptResultBytes => MaxResultBytes ?? (64L * MaxBlockBytes);
 
@@ -132,6 +135,8 @@ public sealed record ProtocolLimits
 
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
+        if (StateMachine is not null && !Format.MayNameStateMachine)
+            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs --typed-format 3";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes

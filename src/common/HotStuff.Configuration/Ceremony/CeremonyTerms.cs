@@ -62,6 +62,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
         ("checkpoints", Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole),
         ("typedFormat", $"{Limits.TypedFormat}"),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
+        ("stateMachine", Limits.StateMachine ?? "not named"),
         ("next", Next?.Digest.ToString() ?? "none"),
     ];
 }

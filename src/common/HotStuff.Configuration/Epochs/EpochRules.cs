@@ -33,6 +33,8 @@ internal static class EpochRules
             return "the version of the chain's blocks cannot be changed: replicas read the blocks of all epochs with it";
         if (next.Limits.TypedFormat < current.Limits.TypedFormat)
             return $"the typed format is {current.Limits.TypedFormat} and cannot go back to {next.Limits.TypedFormat}";
+        if (current.Limits.StateMachine is { } machine && next.Limits.StateMachine != machine)
+            return $"the chain's state machine is '{machine}', and its name cannot change";
         if (next.Limits.History - current.Limits.History is not 0 and var step && (step != 1 || next.Salvage is null))
             return $"history is {next.Limits.History} after {current.Limits.History}; only a salvage changes it, by adding 1";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)

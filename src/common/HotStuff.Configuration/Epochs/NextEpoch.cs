@@ -85,6 +85,7 @@ public sealed class NextEpoch
             Limits = (limits ?? current.Limits) with
             {
                 BatchDigests = current.Limits.BatchDigests,
+                StateMachine = limits?.StateMachine ?? current.Limits.StateMachine,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
                 History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
             },

@@ -25,6 +25,7 @@ internal static class PlainTerms
         ("protocol", "protocol", null),
         ("leaders", "leader election", null),
         ("signatures", "signature scheme", null),
+        ("stateMachine", "state machine", "not named"),
         ("stateMachineVersion", "state machine version", null),
         ("clients", "clients", null),
         ("clients.authorities", "authority", null),

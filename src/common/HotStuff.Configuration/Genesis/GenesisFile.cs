@@ -146,6 +146,8 @@ internal static class GenesisFile
             json["checkpoints"] = Pages;
         if (limits.TypedFormat > 1)
             json["typedFormat"] = limits.TypedFormat;
+        if (limits.StateMachine is { } machine)
+            json["stateMachine"] = machine;
         if (limits.Authorities is { } authorities)
             json["clients"] = new JsonObject { ["authorities"] = Texts(authorities.Keys) };
         else if (limits.SignedCommands)
@@ -212,6 +214,7 @@ internal static class GenesisFile
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
+            StateMachine = terms.OptionalText("stateMachine"),
             PagedCheckpoints = terms.OptionalText("checkpoints") switch
             {
                 null => false,

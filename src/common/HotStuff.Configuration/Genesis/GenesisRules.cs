@@ -78,6 +78,8 @@ internal static class GenesisRules
         CheckName(source, "protocol", protocol, ProtocolRules.Names);
         CheckName(source, "leaders", leaders, LeaderElections.Names);
         CheckName(source, "signatures", signatures, SignatureSuites.Names);
+        if (limits.StateMachine is { } machine && !MachineNames.IsValid(machine))
+            throw Wrong(source, "stateMachine", machine, MachineNames.Allowed);
         if (limits.Problem() is { } problem)
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
@@ -154,6 +156,7 @@ internal static class GenesisRules
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
         var size = 108 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
+            + 4 + MachineNames.MaxLength
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
         var buffer = new byte[size];
         var writer = new CanonicalWriter(buffer);
@@ -189,6 +192,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"t{genesis.Limits.TypedFormat}")));
+        if (genesis.Limits.StateMachine is { } machine)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes($"m:{machine}"));
 
         return new ChainId(Digest.Of(buffer.AsSpan(0, writer.Length)));
     }
