@@ -3,6 +3,9 @@ namespace HotStuff.Consensus;
 /// <summary>Per-epoch limits. All replicas must agree on them, because they determine block validity and execution.</summary>
 public sealed record ProtocolLimits
 {
+    internal const long MinStorageQuota = 64 * 1024;
+    internal const long MaxStorageQuota = 1L << 50;
+
     private const int BlockCommandsCeiling = 1_000_000;
     private const int BlockBytesCeiling = 16 * 1024 * 1024;
     private const int WidestClientWindow = 1_000_000;
@@ -35,6 +38,12 @@ public sealed record ProtocolLimits
 
     /// <summary>Bytes of results kept for retried commands, 1 MiB to 1 GiB; null for the size of 64 full blocks.</summary>
     public int? MaxResultBytes { get; init; }
+
+    /// <summary>
+    /// The bytes that each member may store in a typed state machine, the key-value store or the event store, 64 KiB to 1 PiB; null for no
+    /// limit. Without <see cref="Authorities"/>, all clients share one quota.
+    /// </summary>
+    public long? StorageQuota { get; init; }
 
     /// <summary>
     /// Whether snapshots are incremental: they hold digests of pages instead of all entries, so their cost is proportional to the changes.
@@ -133,6 +142,8 @@ public sealed record ProtocolLimits
                 return $"{name} is {value}; allowed: {min} to {max}";
         }
 
+        if (StorageQuota is < MinStorageQuota or > MaxStorageQuota)
+            return $"storageQuota is {StorageQuota}; allowed: {MinStorageQuota} to {MaxStorageQuota}";
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)

@@ -28,6 +28,12 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         1024 * Mebibyte,
         defaults?.SnapshotBytes);
 
+    private readonly Option<long?> _storageQuota = NewOption.BytesOrNone(
+        "--storage-quota",
+        "The bytes that each member may store in the state, such as 2GiB, or none",
+        ProtocolLimits.MinStorageQuota,
+        ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
+
     private readonly Option<bool> _wide = NewOption.Flag(
         "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them")
         .In(OptionGroup.Chain);
@@ -63,6 +69,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public IReadOnlyList<Option> All =>
     [
         Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, _wide, Authorities,
+        _storageQuota,
     ];
 
     /// <summary>The value of <see cref="Checkpoints"/> that these limits have.</summary>
@@ -111,6 +118,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         MaxSessions = arguments.GivenValue(_sessions) ?? basis.MaxSessions,
         SnapshotBlocks = arguments.GivenValue(SnapshotBlocks) ?? basis.SnapshotBlocks,
         SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
+        StorageQuota = arguments.GivenValue(_storageQuota) switch { null => basis.StorageQuota, 0 => null, var bytes => bytes },
         PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
         TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
         Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,

@@ -10,6 +10,8 @@ internal static class NewOption
     private static readonly Kind<int> WholeNumber = new("N", "a whole number", Narrowed(Units.TryParseInteger));
     private static readonly Kind<int> Size = new("BYTES", "a size in bytes, or with KiB or MiB,", Narrowed(Units.TryParseBytes));
 
+    private static readonly Kind<long> SizeLimit = new("BYTES", "none, or a size in bytes, or with KiB, MiB or GiB,", Units.TryParseBytes);
+
     private static readonly Kind<int> WholeMilliseconds = new(
         "MS", "a whole number of milliseconds", (string text, out int value, out string? problem) =>
     {
@@ -45,6 +47,14 @@ internal static class NewOption
 
     public static Option<int?> OptionalBytes(string name, string description, int min, int max) =>
         OptionalNumber(name, $"{description} ({min} to {max})", min, max, Size);
+
+    /// <summary>A size that the word <c>none</c> sets to 0.</summary>
+    public static Option<long?> BytesOrNone(string name, string description, long min, long max) => new(name)
+    {
+        Description = description,
+        HelpName = SizeLimit.HelpName,
+        CustomParser = result => result.Tokens[0].Value == "none" ? 0 : ParseNumber(result, name, min, max, SizeLimit),
+    };
 
     public static Option<int> Milliseconds(string name, string description, int defaultValue, int min, int max) =>
         Number(name, description, defaultValue, min, max, WholeMilliseconds);

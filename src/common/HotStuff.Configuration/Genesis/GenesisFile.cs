@@ -131,6 +131,8 @@ internal static class GenesisFile
         };
         if (limits.MaxResultBytes is { } results)
             json["maxResultBytes"] = results;
+        if (limits.StorageQuota is { } quota)
+            json["storageQuota"] = quota;
         return json;
     }
 
@@ -212,6 +214,7 @@ internal static class GenesisFile
             SnapshotBlocks = Limit("snapshotBlocks"),
             SnapshotBytes = Limit("snapshotBytes"),
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
+            StorageQuota = fields.Has("storageQuota") ? fields.Long("storageQuota", ProtocolLimits.MinStorageQuota) : null,
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
             StateMachine = terms.OptionalText("stateMachine"),

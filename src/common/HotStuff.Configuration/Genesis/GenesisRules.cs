@@ -154,7 +154,7 @@ internal static class GenesisRules
             .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
         ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
-        var size = 108 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
+        var size = 128 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
             + 4 + MachineNames.MaxLength
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
@@ -188,6 +188,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(GenesisFile.Pages));
         if (genesis.Limits.MaxResultBytes is { } results)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"r{results}")));
+        if (genesis.Limits.StorageQuota is { } quota)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"q{quota}")));
         if (genesis.Limits.BatchDigests)
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)
