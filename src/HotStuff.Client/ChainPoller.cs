@@ -40,6 +40,7 @@ public sealed class ChainPoller(IHotStuffClient client)
     /// </summary>
     public async Task<ReadOnlyMemory<byte>> NextAsync(Func<Height, byte[]> query, bool hasMore, CancellationToken cancellation)
     {
+        await CallerContext.LeaveAsync();
         var isRenewal = false;
         if (!hasMore && _subscription is { } subscription)
         {

@@ -62,6 +62,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
     public static async Task<HotStuffClient> ConnectAsync(ClientOptions options, CancellationToken cancellation = default)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
         if (options.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
@@ -101,6 +102,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         bool includeEvidence = false,
         CancellationToken cancellation = default)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(genesis);
         var options = new ClientOptions { Genesis = genesis, TimeProvider = timeProvider ?? HostRuntime.Default.Time };
         return (await AskStatusAsync(options, includeDigest, timeout, includeEvidence, cancellation)).Replicas;
@@ -124,6 +126,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         bool includeEvidence = false,
         CancellationToken cancellation = default)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
         await using var connection = new ClusterConnection(options);
         // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
@@ -225,6 +228,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <inheritdoc/>
     public async Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         if (!_connection.Format.HasReceipts)
             throw Failures.NoReceipts();
         var request = new ReceiptRequest();
@@ -242,6 +246,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <exception cref="HotStuffClientException">The read failed.</exception>
     public async Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default)
     {
+        await CallerContext.LeaveAsync();
         if (await TryReadAsync(command, isLast: false, cancellation) is { } result)
             return result;
 
@@ -269,6 +274,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <inheritdoc/>
     public async Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         var replicas = _connection.Links.Current;
         var result = await _connection.Queries.TryQueryLatestAsync(replicas, query, ClientId, cancellationToken);
         return result is { Height: var height } && _connection.Commands.TryNoteRead(replicas.Epoch, height) ? result : null;
@@ -312,6 +318,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <inheritdoc/>
     public async Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         var asked = key.ToArray();
         var proof = await AskAsync(
             min => _connection.Queries.ProveAsync(asked, min, cancellationToken), _connection.Commands.Executed, cancellationToken);
@@ -319,14 +326,20 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     }
 
     /// <summary>Returns each replica's self-reported status, in order; null if it is disconnected or does not answer in time.</summary>
-    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellation = default) =>
-        _connection.Queries.StatusAsync(_connection.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
+    public async Task<IReadOnlyList<NodeStatus?>> StatusAsync(
+        bool includeDigest, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        await CallerContext.LeaveAsync();
+        var replicas = _connection.Links.Latest;
+        return await _connection.Queries.StatusAsync(replicas, includeDigest, timeout, includeEvidence: false, cancellation);
+    }
 
     Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => _connection.Subscriptions.TryOpen(topic, after, ClientId);
 
     /// <summary>Retries once if the replicas have forgotten the client's grant.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)
     {
+        await CallerContext.LeaveAsync();
         try
         {
             return await ask(atLeast);
@@ -344,6 +357,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     private static async Task<T> AskAllAsync<T>(
         ClientOptions options, TimeSpan timeout, Func<ClusterConnection, TimeSpan, Task<T>> ask, CancellationToken cancellation)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
         await using var connection = new ClusterConnection(options);
         var left = await connection.WaitForReplicasAsync(timeout, cancellation);

@@ -78,6 +78,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await CallerContext.LeaveAsync();
         await options.Runtime.CancelAsync(_closed);
         Task attempt;
         lock (_lock)
@@ -93,6 +94,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
 
     private async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
     {
+        await CallerContext.LeaveAsync();
         var client = _client ?? await ConnectAsync(cancellationToken);
         try
         {

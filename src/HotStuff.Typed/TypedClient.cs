@@ -54,8 +54,11 @@ public sealed class TypedClient
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The command may still run until its deadline.</param>
     public async Task<TAnswer> SendAsync<TAnswer>(
-        ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default) =>
-        (await SubmitCommandAsync(command, request, withReceipt: false, cancellationToken)).Answer;
+        ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        return (await SubmitCommandAsync(command, request, withReceipt: false, cancellationToken)).Answer;
+    }
 
     /// <inheritdoc cref="SendAsync{TAnswer}"/>
     public Task SendAsync(ICommand command, string? request = null, CancellationToken cancellationToken = default) =>
@@ -70,6 +73,7 @@ public sealed class TypedClient
     public async Task<WithReceipt<TAnswer>> SendWithReceiptAsync<TAnswer>(
         ICommand<TAnswer> command, string? request = null, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         var (answer, receipt) = await SubmitCommandAsync(command, request, withReceipt: true, cancellationToken);
         return new WithReceipt<TAnswer>(answer, receipt!);
     }
@@ -81,6 +85,7 @@ public sealed class TypedClient
     /// </remarks>
     public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(query);
         using var span = RequestSpan.Start("read", query);
         try
@@ -100,6 +105,7 @@ public sealed class TypedClient
     public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         var (answer, lastChange, _) = await SubmitQueryAsync(query, withReceipt: false, cancellationToken);
         return (answer, lastChange);
     }
@@ -109,6 +115,7 @@ public sealed class TypedClient
     public async Task<WithReceipt<TAnswer>> ReadWithReceiptAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         var (answer, _, receipt) = await SubmitQueryAsync(query, withReceipt: true, cancellationToken);
         return new WithReceipt<TAnswer>(answer, receipt!);
     }
@@ -118,6 +125,7 @@ public sealed class TypedClient
     /// </summary>
     public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
+        await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(query);
         using var span = RequestSpan.Start("query", query);
         try
@@ -161,8 +169,11 @@ public sealed class TypedClient
         FollowAsync(() => ChangeReader.From(_client, height), cancellationToken);
 
     /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
-    public Task TickAsync(CancellationToken cancellationToken = default) =>
-        _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
+    public async Task TickAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        await _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
+    }
 
     private static async IAsyncEnumerable<Change> FollowAsync(
         Func<ChangeReader> open, [EnumeratorCancellation] CancellationToken cancellation)
@@ -170,6 +181,7 @@ public sealed class TypedClient
         var reader = open();
         while (true)
         {
+            await CallerContext.LeaveAsync();
             foreach (var change in await reader.NextAsync(cancellation))
             {
                 cancellation.ThrowIfCancellationRequested();

@@ -201,6 +201,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await CallerContext.LeaveAsync();
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
 

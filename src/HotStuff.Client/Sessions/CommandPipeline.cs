@@ -371,6 +371,7 @@ internal sealed class CommandPipeline : IDisposable
 
     private static async Task<CommandResult> WaitAsync(TaskCompletionSource<CommandResult> completion, CancellationToken cancellation)
     {
+        await CallerContext.LeaveAsync();
         await using var registration = cancellation.UnsafeRegister(
             static (state, token) => ((TaskCompletionSource<CommandResult>)state!).TrySetCanceled(token), completion);
         return await completion.Task;
@@ -378,6 +379,7 @@ internal sealed class CommandPipeline : IDisposable
 
     private async Task WaitAsync(Submission submission, CancellationToken cancellation)
     {
+        await CallerContext.LeaveAsync();
         await using var registration = cancellation.UnsafeRegister(_ => Cancel(submission, cancellation), null);
         await submission.Done.Task;
     }

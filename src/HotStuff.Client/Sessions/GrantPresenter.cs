@@ -18,6 +18,7 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
     /// </summary>
     public async Task PresentAsync(ClientIdentity identity, ClientCredentials credentials)
     {
+        await CallerContext.LeaveAsync();
         admission.IsPaused = true;
         for (var attempt = 1; ; attempt++)
         {

@@ -61,12 +61,16 @@ internal sealed class SessionLifecycle(
         _ = ObserveAsync();
         return begun;
 
-        async Task ObserveAsync() =>
+        async Task ObserveAsync()
+        {
+            await CallerContext.LeaveAsync();
             await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
     }
 
     private async Task RenewAfterIdleAsync()
     {
+        await CallerContext.LeaveAsync();
         var idle = batcher.Identity;
         try
         {

@@ -57,6 +57,7 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        await CallerContext.LeaveAsync();
         _ = host.ApplicationStopping.Register(() =>
         {
             if (!host.ApplicationStarted.IsCancellationRequested)
@@ -107,6 +108,7 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
+        await CallerContext.LeaveAsync();
         await EndLookingAsync();
         if (_replica is not { } replica)
             return;
@@ -123,6 +125,7 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await CallerContext.LeaveAsync();
         // Called twice, because this is registered as two services.
         await EndLookingAsync();
         if (_replica is { } replica)

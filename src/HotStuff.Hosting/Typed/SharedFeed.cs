@@ -137,6 +137,7 @@ internal sealed class SharedFeed
 
     private async Task FollowAsync()
     {
+        await CallerContext.LeaveAsync();
         try
         {
             var reader = await OpenAtEndAsync(_unused.Token);
