@@ -1,16 +1,22 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
 namespace HotStuff.Persistence;
 
 /// <summary>The journal. It rejects only what it has not sent: a sent command may still run, so its errors are failures.</summary>
-internal sealed class ChainJournal : AsyncWriteJournal
+internal sealed class ChainJournal(Config config) : AsyncWriteJournal
 {
-    private readonly StoreClient _store = StoreClient.Of(Context.System);
-    private readonly Payloads _payloads = new(Context.System);
-    private readonly RequestOrder _order = new();
+    private const int DeletionsInFlight = 16;
+
+    private readonly StoreClient _store = StoreClient.Of(Context.System, config);
+    private readonly Payloads _payloads = Payloads.Of(Context.System, Context.Self.Path.Name, config);
+    private readonly RequestOrder _writes = new();
+
+    // A recovery waits for both orders, but no write waits for a long deletion.
+    private readonly RequestOrder _deletions = new();
     private readonly Writers _writers = new();
 
     public override async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
@@ -19,8 +25,12 @@ internal sealed class ChainJournal : AsyncWriteJournal
     public override async Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        using var entered = await _order.EnterAsync(persistenceId);
+        if (!StoreClient.IsValidId(persistenceId))
+            return 0;
+        using var afterDeletions = await _deletions.EnterAsync(persistenceId);
+        using var afterWrites = await _writes.EnterAsync(persistenceId);
         var end = await EventsOf(persistenceId).EndAsync(cancellationToken);
+        RecoveryReads.Current.End = end;
         _writers.NoteRecovered(persistenceId, end.Position);
         return end.Position;
     }
@@ -33,8 +43,13 @@ internal sealed class ChainJournal : AsyncWriteJournal
         long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
+        var (events, reads) = (EventsOf(persistenceId), RecoveryReads.Current);
+        var end = reads.End ?? await events.EndAsync(_store.Stopped);
+        // Events after the snapshot are gone. Either the application does without them, or they are in a snapshot that was saved since.
+        if (end.Deletions >= Math.Max(fromSequenceNr, 1) && reads.IsSnapshotCurrent is { } isCurrent && !await isCurrent())
+            throw events.Overtaken();
         // Akka has just read the highest sequence number, and asks for no more than that.
-        await foreach (var page in EventsOf(persistenceId).PagesAsync(fromSequenceNr, new(toSequenceNr, Height: null), _store.Stopped))
+        await foreach (var page in events.PagesAsync(fromSequenceNr, end with { Position = toSequenceNr }, _store.Stopped))
         {
             foreach (var entry in page)
             {
@@ -45,16 +60,20 @@ internal sealed class ChainJournal : AsyncWriteJournal
         }
     }
 
+    protected override bool AroundReceive(Receive receive, object message) => message is ReplayMessages { PersistentActor: { } actor }
+        ? RecoveryReads.Resume(actor).Handle(receive, message)
+        : base.AroundReceive(receive, message);
+
     protected override async Task<IImmutableList<Exception?>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        var (rejections, appends, room) = (ImmutableList.CreateBuilder<Exception?>(), new List<Append>(), _store.PartBytes);
+        var (rejections, appends) = (ImmutableList.CreateBuilder<Exception?>(), new List<Append>());
         foreach (var write in messages)
         {
             try
             {
                 var append = Serialize(write);
-                if (appends is not [.., var last] || !last.TryAdd(append, room))
+                if (appends is not [.., var last] || !last.TryAdd(append))
                     appends.Add(append);
                 rejections.Add(null);
             }
@@ -66,13 +85,9 @@ internal sealed class ChainJournal : AsyncWriteJournal
 
         foreach (var ofId in appends.GroupBy(append => append.Id))
         {
-            using var entered = await _order.EnterAsync(ofId.Key);
+            using var entered = await _writes.EnterAsync(ofId.Key);
             foreach (var append in ofId)
-            {
-                var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
-                await _store.SubmitAsync(command, append.Events.Memory, isKept: false, cancellationToken);
-                append.Position.CompleteWrite(append.Last);
-            }
+                await AppendAsync(append, cancellationToken);
         }
 
         return rejections.ToImmutable();
@@ -80,14 +95,57 @@ internal sealed class ChainJournal : AsyncWriteJournal
 
     protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
     {
+        if (!StoreClient.IsValidId(persistenceId))
+            return;
         // Fix the bound first, so that a delayed copy of the command cannot delete later events.
-        using (await _order.EnterAsync(persistenceId))
-            toSequenceNr = Math.Min(toSequenceNr, (await EventsOf(persistenceId).EndAsync(cancellationToken)).Position);
-        for (var hasMore = toSequenceNr > 0; hasMore;)
+        var highest = HighestAsync();
+        using var entered = await _deletions.EnterAsync(persistenceId);
+        var last = Math.Min(toSequenceNr, await highest);
+        // Each copy of the command removes some events. Most deletions need only one.
+        for (var (copies, hasMore) = (1, last > 0); hasMore; copies = Math.Min(4 * copies, DeletionsInFlight))
         {
-            var command = _store.Request(EventOperation.Delete, persistenceId).Number(toSequenceNr);
-            hasMore = (await _store.SubmitAsync(command, cancellationToken)).Flag();
+            var command = _store.Request(EventOperation.Delete, persistenceId).Number(last);
+            var responses = await Task.WhenAll(Enumerable.Range(0, copies).Select(_ => _store.SubmitAsync(command, cancellationToken)));
+            hasMore = Array.TrueForAll(responses, response => response.Flag());
         }
+
+        async Task<long> HighestAsync()
+        {
+            using var afterWrites = await _writes.EnterAsync(persistenceId);
+            return (await EventsOf(persistenceId).EndAsync(cancellationToken)).Position;
+        }
+    }
+
+    private async Task AppendAsync(Append append, CancellationToken cancellation)
+    {
+        var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
+        try
+        {
+            await _store.SubmitAsync(command, append.Events.Memory, isKept: false, cancellation);
+        }
+        catch (StoreException rejection) when (rejection.Status is EventStatus.Conflict or EventStatus.Missing)
+        {
+            // The replicas recognize a retry only until the id's next write.
+            if (!await IsStoredAsync(append, cancellation))
+                throw;
+        }
+
+        append.Position.CompleteWrite(append.Last);
+    }
+
+    private async Task<bool> IsStoredAsync(Append append, CancellationToken cancellation)
+    {
+        var events = EventsOf(append.Id);
+        var end = await events.EndAsync(cancellation);
+        if (end.Deletions >= append.Last)
+        {
+            throw new InvalidOperationException(
+                "another actor with this persistence id has deleted the events with these numbers, so the write's outcome is unknown");
+        }
+
+        var pages = events.PagesAsync(append.Last, end with { Position = Math.Min(append.Last, end.Position) }, cancellation);
+        return await pages.FirstOrDefaultAsync(cancellation) is [{ Record: var stored }]
+            && stored.Writer == append.Writer && stored.Payload.Span.SequenceEqual(append.LastPayload.Span);
     }
 
     private IndexReader EventsOf(string id) => new(_store, EventIndex.ById, id);
@@ -95,6 +153,7 @@ internal sealed class ChainJournal : AsyncWriteJournal
     private Append Serialize(AtomicWrite write)
     {
         var events = (IImmutableList<IPersistentRepresentation>)write.Payload;
+        StoreClient.Checked(write.PersistenceId, "the persistence id");
         var writer = StoreClient.Checked(events[0].WriterGuid ?? "", "the writer's id", EventLimits.WriterBytes);
         var position = _writers.Of(write.PersistenceId, writer, write.LowestSequenceNr);
         var append = new Append(write.PersistenceId, writer, position, new WireWriter()) { Last = write.HighestSequenceNr };
@@ -105,7 +164,8 @@ internal sealed class ChainJournal : AsyncWriteJournal
                 : (one.Payload, []);
             StoreClient.RequireAtMost(EventLimits.TagsPerEvent, tags.Length, "an event", "tags");
             var minBytes = EventLimits.MinPayloadBytes(_store.Space, append.Id, writer, tags.Length);
-            append.Events.Number(one.SequenceNr).Tags(tags).Bytes(_payloads.Write(payload, one.Manifest, minBytes).Span);
+            append.LastPayload = _payloads.Write(payload, one.Manifest, minBytes).Memory;
+            append.Events.Number(one.SequenceNr).Tags(tags).Bytes(append.LastPayload.Span);
             append.Entries += 1 + tags.Length;
         }
 
@@ -121,9 +181,11 @@ internal sealed class ChainJournal : AsyncWriteJournal
 
         public long Last { get; set; }
 
-        public bool TryAdd(Append next, int room)
+        public ReadOnlyMemory<byte> LastPayload { get; set; }
+
+        public bool TryAdd(Append next)
         {
-            if ((next.Id, next.Writer) != (Id, Writer) || Events.Length + next.Events.Length > room
+            if ((next.Id, next.Writer) != (Id, Writer) || Events.Length + next.Events.Length > EventLimits.WriteBytes
                 || Entries + next.Entries > EventLimits.EntriesPerWrite)
             {
                 return false;
@@ -131,7 +193,7 @@ internal sealed class ChainJournal : AsyncWriteJournal
 
             Events.Raw(next.Events.Span);
             Entries += next.Entries;
-            Last = next.Last;
+            (Last, LastPayload) = (next.Last, next.LastPayload);
             return true;
         }
     }

@@ -16,10 +16,13 @@ internal sealed class ChainLease : Lease
     private readonly TimeProvider _clock;
     private readonly ILoggingAdapter _log;
     private readonly ITimer _expiry;
+    private readonly string _prefix = $"{Guid.NewGuid():N}-";
+    private Task _lastCall = Task.CompletedTask;
     private (LeaseState State, long Since) _seen = (new LeaseState(0, "", 0), 0);
 
     // The first Acquire after a Release picks a new name, so that a delayed copy of the release cannot free the lease again.
-    private string _holder = NewHolder();
+    private string _holder;
+    private long _holders;
     private bool _isReleased;
     private long? _renewedAt;
     private Action<Exception>? _onLost;
@@ -30,8 +33,9 @@ internal sealed class ChainLease : Lease
         StoreClient.Checked(settings.LeaseName, "the name of the lease");
         StoreClient.RequireAtMost(
             EventLimits.LeaseTicks / TimeSpan.TicksPerSecond, (long)Times.HeartbeatTimeout.TotalSeconds, "heartbeat-timeout", "seconds");
-        (_store, _log) = (StoreClient.Of(system), Logging.GetLogger(system, typeof(ChainLease)));
-        _clock = _store.LeaseClock;
+        (_store, _log) = (StoreClient.Of(system, settings.LeaseConfig), Logging.GetLogger(system, typeof(ChainLease)));
+        _clock = _store.Clock;
+        _holder = NewHolder();
         _expiry = _clock.CreateTimer(_ => ReportIfLost(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _store.Stopped.Register(_expiry.Dispose);
         _ = HeartbeatAsync();
@@ -53,17 +57,17 @@ internal sealed class ChainLease : Lease
 
     public override async Task<bool> Acquire(Action<Exception>? leaseLostCallback)
     {
-        var (command, sent) = (_store.Request(EventOperation.Acquire, Settings.LeaseName), _clock.GetTimestamp());
+        await CallerContext.LeaveAsync();
+        var (sent, call) = (_clock.GetTimestamp(), new TaskCompletionSource());
         string holder;
+        Task previous;
         lock (_lock)
         {
             holder = _holder = _isReleased ? NewHolder() : _holder;
-            _isReleased = false;
-            var hasExpired = _clock.GetElapsedTime(_seen.Since).Ticks >= _seen.State.TimeoutTicks;
-            command.Text(holder).Number(Times.HeartbeatTimeout.Ticks).Number(hasExpired ? _seen.State.Version : 0);
+            (_isReleased, previous, _lastCall) = (false, _lastCall, call.Task);
         }
 
-        var state = await AskAsync(timeout => _store.SubmitAsync(command, timeout));
+        var state = await SubmitAfterAsync(previous, call, () => AcquireCommand(holder));
         lock (_lock)
         {
             if (state.Holder != holder || holder != _holder || _isReleased)
@@ -78,30 +82,67 @@ internal sealed class ChainLease : Lease
 
     public override async Task<bool> Release()
     {
-        var command = _store.Request(EventOperation.Release, Settings.LeaseName);
+        await CallerContext.LeaveAsync();
+        var call = new TaskCompletionSource();
+        string holder;
+        Task previous;
         lock (_lock)
         {
             (_isReleased, _renewedAt, _onLost) = (true, null, null);
-            command.Text(_holder);
+            (holder, previous, _lastCall) = (_holder, _lastCall, call.Task);
         }
 
-        await AskAsync(timeout => _store.SubmitAsync(command, timeout));
+        await SubmitAfterAsync(previous, call, () => Request(EventOperation.Release).Text(holder));
         return true;
     }
 
-    private static string NewHolder() => Guid.NewGuid().ToString("N");
+    private string NewHolder() => FormattableString.Invariant($"{_prefix}{++_holders}");
+
+    private WireWriter Request(EventOperation operation) => _store.Request(operation, Settings.LeaseName);
+
+    private bool WasReleased(string holder)
+    {
+        lock (_lock)
+            return holder.StartsWith(_prefix, StringComparison.Ordinal) && (_isReleased || holder != _holder);
+    }
+
+    private WireWriter AcquireCommand(string holder)
+    {
+        lock (_lock)
+        {
+            var (state, since) = _seen;
+            var isVacant = _clock.GetElapsedTime(since).Ticks >= state.TimeoutTicks || WasReleased(state.Holder);
+            return Request(EventOperation.Acquire).Text(holder).Number(Times.HeartbeatTimeout.Ticks).Number(isVacant ? state.Version : 0);
+        }
+    }
+
+    /// <summary>Concurrent commands execute in any order, so each call waits for the previous one, whose timeout ends first.</summary>
+    private async Task<LeaseState> SubmitAfterAsync(Task previous, TaskCompletionSource call, Func<WireWriter> command)
+    {
+        try
+        {
+            return await AskAsync(async timeout =>
+            {
+                await previous;
+                return await _store.SubmitAsync(command(), timeout);
+            });
+        }
+        finally
+        {
+            call.SetResult();
+        }
+    }
 
     // A lease that is not held is watched. The split brain resolver tries only once, and must know by then that a holder is dead.
     private async Task HeartbeatAsync()
     {
+        await CallerContext.LeaveAsync();
         using var interval = new PeriodicTimer(Times.HeartbeatInterval, _clock);
         do
         {
             try
             {
-                await (CheckLease()
-                    ? RenewAsync()
-                    : AskAsync(timeout => _store.QueryAsync(_store.Request(EventOperation.Lease, Settings.LeaseName), null, timeout)));
+                await (CheckLease() ? RenewAsync() : WatchAsync());
             }
             catch (LeaseException failure)
             {
@@ -112,11 +153,18 @@ internal sealed class ChainLease : Lease
         while (await interval.WaitForNextTickAsync(_store.Stopped));
     }
 
+    private async Task WatchAsync()
+    {
+        var state = await AskAsync(timeout => _store.QueryAsync(Request(EventOperation.Lease), atLeast: null, timeout));
+        // A Release has failed, or an Acquire that timed out has run after it.
+        if (WasReleased(state.Holder))
+            await AskAsync(timeout => _store.SubmitAsync(Request(EventOperation.Release).Text(state.Holder), timeout));
+    }
+
     private async Task RenewAsync()
     {
         var (holder, sent) = (Volatile.Read(ref _holder), _clock.GetTimestamp());
-        var state = await AskAsync(
-            timeout => _store.SubmitAsync(_store.Request(EventOperation.Renew, Settings.LeaseName).Text(holder), timeout));
+        var state = await AskAsync(timeout => _store.SubmitAsync(Request(EventOperation.Renew).Text(holder), timeout));
         lock (_lock)
         {
             if (state.Holder == holder && holder == _holder && CheckLease())

@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -10,9 +11,14 @@ namespace HotStuff.Persistence;
 /// <summary>Configures an actor system to keep its events, snapshots and leases on a chain that runs the event store.</summary>
 public static class HotStuffPersistence
 {
+    private const string LeasePath = "akka.coordination.lease.hotstuff";
+
     /// <summary>The default settings, as a fallback for your HOCON. They select the journal and the snapshot store.</summary>
     public static Config DefaultConfiguration { get; } =
         ConfigurationFactory.FromResource<StoreClient>("HotStuff.Persistence.reference.conf");
+
+    /// <summary>The default settings of the lease alone. They select no journal and no snapshot store.</summary>
+    public static Config LeaseConfiguration { get; } = DefaultConfiguration.GetConfig(LeasePath).MoveTo(LeasePath);
 
     /// <summary>The <c>LeaseImplementation</c> for sharding, singletons and the split brain resolver.</summary>
     public static LeaseOptionBase Lease { get; } = new LeaseOption();
@@ -35,19 +41,51 @@ public static class HotStuffPersistence
         Action<AkkaPersistenceSnapshotBuilder>? snapshotBuilder = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        var (journal, snapshots) = (new Journal(), new Snapshots());
+        SetConnection(builder, StoreSettings.Section, genesisFile, space, clientKeyFile, grantFile);
+        return builder.WithJournalAndSnapshot(journal, snapshots, journalBuilder, snapshotBuilder)
+            .AddHocon(DefaultConfiguration, HoconAddMode.Append)
+            .WithValidation(journal.PluginId)
+            .WithValidation(snapshots.PluginId);
+    }
+
+    /// <summary>Adds only the <see cref="Lease"/>, for an application that keeps its events elsewhere.</summary>
+    /// <param name="builder">The actor system's builder.</param>
+    /// <param name="genesisFile">The chain's genesis file; null if HOCON or a <see cref="HotStuffClientSetup"/> names the chain.</param>
+    /// <param name="space">Separates this application's leases from those of others; by default the actor system's name.</param>
+    /// <param name="clientKeyFile">The client's key, on a chain with authorities.</param>
+    /// <param name="grantFile">The grant for that key.</param>
+    public static AkkaConfigurationBuilder WithHotStuffLease(
+        this AkkaConfigurationBuilder builder,
+        string? genesisFile = null,
+        string? space = null,
+        string? clientKeyFile = null,
+        string? grantFile = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        SetConnection(builder, LeasePath, genesisFile, space, clientKeyFile, grantFile);
+        return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append).WithValidation(LeasePath);
+    }
+
+    // Invalid settings stop the host, instead of failing each actor later.
+    private static AkkaConfigurationBuilder WithValidation(this AkkaConfigurationBuilder builder, string plugin) =>
+        builder.WithActors((system, _) => StoreClient.Of(system, system.Settings.Config.GetConfig(plugin)).Validate());
+
+    // Akka.Hosting puts this line in front of the application's HOCON, where it would hide the application's setting.
+    private static StringBuilder WithoutSerializer(StringBuilder hocon) => hocon.Replace("serializer = null", "");
+
+    private static void SetConnection(
+        AkkaConfigurationBuilder builder, string section, string? genesisFile, string? space, string? clientKeyFile, string? grantFile)
+    {
         Set("genesis-file", genesisFile);
         Set("space", space);
         Set("client-key-file", clientKeyFile);
         Set("grant-file", grantFile);
-        return builder.WithJournalAndSnapshot(new Journal(), new Snapshots(), journalBuilder, snapshotBuilder)
-            .AddHocon(DefaultConfiguration, HoconAddMode.Append)
-            // Invalid settings stop the host, instead of failing each actor later.
-            .WithActors((system, _) => StoreClient.Of(system).Validate());
 
         void Set(string key, string? value)
         {
             if (value?.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal) is { } escaped)
-                builder.AddHocon($"{StoreClient.Section}.{key} = \"{escaped}\"", HoconAddMode.Prepend);
+                builder.AddHocon($"{section}.{key} = \"{escaped}\"", HoconAddMode.Prepend);
         }
     }
 
@@ -56,6 +94,8 @@ public static class HotStuffPersistence
         public override string Identifier { get; set; } = "hotstuff";
 
         protected override Config InternalDefaultConfig => DefaultConfiguration.GetConfig(PluginId);
+
+        protected override StringBuilder Build(StringBuilder sb) => WithoutSerializer(base.Build(sb));
     }
 
     private sealed class Snapshots() : SnapshotOptions(isDefault: true)
@@ -63,16 +103,18 @@ public static class HotStuffPersistence
         public override string Identifier { get; set; } = "hotstuff";
 
         protected override Config InternalDefaultConfig => DefaultConfiguration.GetConfig(PluginId);
+
+        protected override StringBuilder Build(StringBuilder sb) => WithoutSerializer(base.Build(sb));
     }
 
     private sealed class LeaseOption : LeaseOptionBase
     {
-        public override string ConfigPath => "akka.coordination.lease.hotstuff";
+        public override string ConfigPath => LeasePath;
 
         public override Type Class => typeof(ChainLease);
 
         public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null) =>
-            builder.AddHocon(DefaultConfiguration, HoconAddMode.Append);
+            builder.AddHocon(LeaseConfiguration, HoconAddMode.Append);
     }
 }
 
@@ -81,5 +123,5 @@ public sealed class HotStuffClientSetup(IHotStuffClient client) : Setup
 {
     internal IHotStuffClient Client => client;
 
-    internal TimeProvider LeaseClock { get; init; } = TimeProvider.System;
+    internal TimeProvider Clock { get; init; } = TimeProvider.System;
 }

@@ -21,8 +21,10 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
 
     internal HotStuffReadJournal(ExtendedActorSystem system, Config config)
     {
-        (_store, _payloads) = (StoreClient.Of(system), new Payloads(system));
-        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(config.GetString("write-plugin"));
+        var (persistence, journal) = (Akka.Persistence.Persistence.Instance.Apply(system), config.GetString("write-plugin"));
+        journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
+        (_store, _payloads) = (StoreClient.Of(system, config, system.Settings.Config.GetConfig(journal)), new Payloads(system));
+        _adapters = persistence.AdaptersFor(journal);
     }
 
     /// <inheritdoc/>

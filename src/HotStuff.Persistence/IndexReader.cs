@@ -3,8 +3,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Persistence;
 
-/// <summary>A position in an index, and a height at which replicas have it; null if this client has read it linearizably.</summary>
-internal readonly record struct IndexEnd(long Position, Height? Height);
+/// <summary>A position in an index, and a height at which replicas have it.</summary>
+/// <remarks>The other fields are those of <see cref="EventOperation.End"/>. For an id, the first is its highest deleted number.</remarks>
+internal readonly record struct IndexEnd(long Position, Height Height, long Deletions = 0, long Saves = 0);
 
 /// <summary>An entry of an index. The index of ids has only the id.</summary>
 internal sealed record IndexEntry(string Id, long Sequence, EventRecord Record);
@@ -15,7 +16,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     public async Task<IndexEnd> EndAsync(CancellationToken cancellation)
     {
         var (response, height) = await AskAsync(() => store.ReadAsync(Request(EventOperation.End), cancellation), cancellation);
-        return new IndexEnd(response.Number(), height);
+        return new IndexEnd(response.Number(), height, response.Number(), response.Number());
     }
 
     /// <summary>Reads up to the current end, and if live, follows the index. A negative first position counts from the end.</summary>
@@ -23,10 +24,17 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         long first, long last, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         // Subscribe before reading the end, so that no event falls between the two.
-        using var subscription = isLive ? store.Follower.Subscribe(index, name) : null;
+        using var subscription = isLive ? store.Follower.Subscribe(index, name, last) : null;
         if (subscription is not null)
             await subscription.Started.WaitAsync(cancellation);
         var end = await EndAsync(cancellation);
+        if (index != EventIndex.ById && first - 1 > end.Position)
+        {
+            throw new InvalidOperationException(
+                $"the offset {first - 1} is beyond the last offset {end.Position} of the space {store.Space}, so it comes from another "
+                + "journal or space, or from before a restore; reset the stored offset");
+        }
+
         if (first < 0)
             first = (await QueryAsync(Request(EventOperation.Rewind).Number(end.Position).Number(-first), end, cancellation)).Number();
         while (true)
@@ -40,21 +48,30 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         }
     }
 
+    /// <summary>Unless the reader is live, it returns all events that an id had at <paramref name="end"/>, or fails.</summary>
     public async IAsyncEnumerable<List<IndexEntry>> PagesAsync(
         long first, IndexEnd end, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var next = FetchAsync(Math.Max(first, 1));
+        var (isExact, restores) = (index == EventIndex.ById && !isLive, store.Restores);
+        first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
+        var next = FetchAsync(first);
         while (await next is { } page)
         {
-            var entries = new List<IndexEntry>();
-            // The replicas prepare the next page while the caller deserializes this one.
-            next = FetchAsync(page.Number() + 1);
+            var (covered, entries) = (page.Number(), new List<IndexEntry>());
             while (page.HasMore)
             {
                 var id = page.Text();
                 entries.Add(new(index == EventIndex.ById ? name : id, page.Number(), EventRecord.Read(new WireReader(page.Bytes()))));
             }
 
+            if (store.Restores != restores)
+                throw StoreClient.Restored();
+            // Deletions remove the oldest events, so a page that has its first number is complete. Rejected events leave gaps too.
+            if (isExact && entries.FirstOrDefault()?.Sequence != first && (await EndAsync(cancellation)).Deletions >= first)
+                throw Overtaken();
+            first = covered + 1;
+            // The replicas prepare the next page while the caller deserializes this one.
+            next = FetchAsync(first);
             yield return entries;
         }
 
@@ -62,6 +79,8 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             ? null
             : await QueryAsync(Request(EventOperation.Page).Number(from).Number(end.Position), end, cancellation);
     }
+
+    public InvalidOperationException Overtaken() => new($"events of {name} were deleted while they were being read; try again");
 
     private WireWriter Request(EventOperation operation) => store.Request(operation, name).Number((long)index);
 

@@ -1,17 +1,27 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Persistence;
+using Akka.Serialization;
 using Serializers = Akka.Serialization.Serialization;
 
 namespace HotStuff.Persistence;
 
 /// <summary>Encodes events and snapshots with Akka's serializers: serializer id, manifest, bytes, adapter's manifest, padding.</summary>
-internal sealed class Payloads(ActorSystem system)
+internal sealed class Payloads(ActorSystem system, string? serializerName = null)
 {
+    // Lazy, so that an unknown name fails each write with the reason.
+    private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Create(system, serializerName));
+
+    /// <summary>Uses the plugin's setting <c>serializer</c>. Akka's default for it must not override a binding of all objects.</summary>
+    public static Payloads Of(ActorSystem system, string pluginId, Config plugin) => new(
+        system,
+        plugin.GetString("serializer") is not "json" and var name ? name : system.Settings.Config.GetString($"{pluginId}.serializer"));
+
     public WireWriter Write(object value, string? adapterManifest = null, int minBytes = 0)
     {
         var payload = Serializers.WithTransport((ExtendedActorSystem)system, () =>
         {
-            var serializer = system.Serialization.FindSerializerFor(value);
+            var serializer = SerializerFor(value);
             return new WireWriter().Number((uint)serializer.Identifier).Text(Serializers.ManifestFor(serializer, value) ?? "")
                 .Bytes(serializer.ToBinary(value)).Text(adapterManifest ?? "");
         });
@@ -32,5 +42,25 @@ internal sealed class Payloads(ActorSystem system)
     {
         var (value, manifest) = Read(entry.Record.Payload);
         return new Persistent(value, entry.Sequence, entry.Id, manifest, writerGuid: entry.Record.Writer, timestamp: entry.Record.Ticks);
+    }
+
+    // Akka has no public lookup by name.
+    private static Serializer Create(ActorSystem system, string name)
+    {
+        var (settings, setup) = (system.Settings.Config, system.Settings.Setup.Get<SerializationSetup>().GetOrElse(null!));
+        if (setup?.CreateSerializers((ExtendedActorSystem)system).FirstOrDefault(one => one.Alias == name) is { } own)
+            return own.Serializer;
+        if (Type.GetType(settings.GetString($"akka.actor.serializers.{name}") ?? "") is not { } type)
+            throw new ConfigurationException($"the plugin's serializer is '{name}', but akka.actor.serializers has no such class");
+        var options = settings.GetConfig($"akka.actor.serialization-settings.{name}");
+        object[] arguments = options.IsNullOrEmpty() ? [system] : [system, options];
+        return (Serializer)Activator.CreateInstance(type, arguments)!;
+    }
+
+    // FindSerializerFor takes a name too, but caches its first result for a type. The name would be ignored after any other use of it.
+    private Serializer SerializerFor(object value)
+    {
+        var bound = system.Serialization.FindSerializerFor(value);
+        return _named?.Value is { } named && bound == system.Serialization.FindSerializerForType(typeof(object)) ? named : bound;
     }
 }

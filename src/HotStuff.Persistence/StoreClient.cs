@@ -1,37 +1,37 @@
-using System.Text;
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Text.Unicode;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Persistence;
 
-/// <summary>An actor system's connection to the event store.</summary>
-internal sealed class StoreClient : IExtension
+/// <summary>A connection to one space of an event store.</summary>
+internal sealed class StoreClient
 {
-    public const string Section = "akka.persistence.hotstuff";
-
     // Holds all fields of a command besides its blob.
     private const int HeaderBytes = 1024;
-    private const int PartsInFlight = 16;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly Config _settings;
-
     // Lazy, so that invalid settings fail each request with the reason. If a plugin's constructor throws, its callers only time out.
     private readonly Lazy<IHotStuffClient> _client;
+    private int _restores;
 
-    private StoreClient(ExtendedActorSystem system)
+    private StoreClient(ActorSystem system, StoreSettings settings)
     {
         var setup = system.Settings.Setup.Get<HotStuffClientSetup>().GetOrElse(null!);
-        _settings = system.Settings.Config;
-        Space = Setting("space") ?? system.Name;
-        _client = new(() => setup?.Client ?? Connect());
-        LeaseClock = setup?.LeaseClock ?? TimeProvider.System;
+        Space = settings.Space ?? system.Name;
+        _client = new(() =>
+        {
+            settings.RefuseUnused(system.Settings.Config, hasOwnClient: setup is not null);
+            return setup?.Client ?? Connect(settings.Load());
+        });
+        Clock = setup?.Clock ?? TimeProvider.System;
         Follower = new Follower(this);
         var stopped = new CancellationTokenSource();
         Stopped = stopped.Token;
@@ -44,7 +44,10 @@ internal sealed class StoreClient : IExtension
 
     public Follower Follower { get; }
 
-    public TimeProvider LeaseClock { get; }
+    public TimeProvider Clock { get; }
+
+    /// <summary>How often the chain was restored while this client was connected.</summary>
+    public int Restores => Volatile.Read(ref _restores);
 
     public CancellationToken Stopped { get; }
 
@@ -53,7 +56,15 @@ internal sealed class StoreClient : IExtension
         ? Math.Min(limit - HeaderBytes, EventLimits.PageBytes)
         : throw new InvalidOperationException($"the chain's maxCommandBytes is {limit}; the event store needs {2 * HeaderBytes} or more");
 
-    public static StoreClient Of(ActorSystem system) => system.WithExtension<StoreClient, Provider>();
+    /// <inheritdoc cref="StoreSettings.Of"/>
+    public static StoreClient Of(ActorSystem system, params Config?[] plugins) => system.WithExtension<Stores, Provider>()
+        .GetOrAdd(StoreSettings.Of(system.Settings.Config, plugins), static (settings, owner) => new StoreClient(owner, settings), system);
+
+    /// <summary>Any other id has no data. Its reads must succeed, because failures open the circuit breaker for all actors.</summary>
+    public static bool IsValidId(string? id) => id is not null
+        && Utf8.FromUtf16(id, stackalloc byte[EventLimits.NameBytes], out _, out _, replaceInvalidSequences: false) == OperationStatus.Done;
+
+    public static InvalidOperationException Restored() => new("the chain was restored, so offsets may be used again");
 
     public static void RequireAtMost(long limit, long actual, string subject, string unit = "bytes")
     {
@@ -63,7 +74,7 @@ internal sealed class StoreClient : IExtension
 
     public static string Checked(string name, string subject, int limit = EventLimits.NameBytes)
     {
-        RequireAtMost(limit, Encoding.UTF8.GetByteCount(name), subject);
+        RequireAtMost(limit, WireWriter.Strict.GetByteCount(name), subject);
         return name;
     }
 
@@ -71,11 +82,8 @@ internal sealed class StoreClient : IExtension
     public static WireReader Open(ReadOnlyMemory<byte> response) => response.Span switch
     {
         [(byte)EventStatus.Ok, ..] => new WireReader(response[1..]),
-        [(byte)EventStatus.Conflict] => throw new InvalidOperationException(
-            "another actor with this persistence id has written events since this actor recovered, or its earlier events were lost"),
-        [(byte)EventStatus.Missing] => throw new InvalidOperationException(
-            "the data was deleted during the request, or the chain was restored to an earlier state"),
-        _ => throw new InvalidOperationException("the replicas did not understand the request; check that they run with --machine events"),
+        [var status] => throw new StoreException((EventStatus)status),
+        _ => throw new StoreException(EventStatus.Malformed),
     };
 
     /// <summary>Repeats an idempotent request while the chain is unavailable, until it is canceled.</summary>
@@ -98,6 +106,12 @@ internal sealed class StoreClient : IExtension
     /// <summary>Throws if the settings or the files that they name are invalid. It does not wait for the replicas.</summary>
     public void Validate() => _ = (Client, Request(EventOperation.End, ""));
 
+    public void NoteRestore()
+    {
+        Interlocked.Increment(ref _restores);
+        Follower.Fail(Restored());
+    }
+
     public WireWriter Request(EventOperation operation, string name) => new WireWriter().Number((long)operation)
         .Text(Checked(Space, "the name of the space", EventLimits.SpaceBytes))
         .Text(Checked(name, "the persistence id"));
@@ -107,19 +121,8 @@ internal sealed class StoreClient : IExtension
         Open((await RetryAsync(() => Client.ReadAsync(command.Memory, cancellation), cancellation)).Result);
 
     /// <summary>Submits a command that ends with a blob, after uploading the bytes that do not fit into it.</summary>
-    public async Task SubmitAsync(WireWriter command, ReadOnlyMemory<byte> blob, bool isKept, CancellationToken cancellation)
-    {
-        var size = PartBytes;
-        var parts = (blob.Length - 1) / size;
-        var upload = isKept || parts > 0 ? Guid.NewGuid().ToString("N") : "";
-        foreach (var positions in Enumerable.Range(0, parts).Select(part => part * size).Chunk(PartsInFlight))
-        {
-            await Task.WhenAll(positions.Select(position =>
-                SubmitAsync(Request(EventOperation.Upload, upload).Number(position).Bytes(blob.Span.Slice(position, size)), cancellation)));
-        }
-
-        await SubmitAsync(command.Text(upload).Number(parts * size).Bytes(blob.Span[(parts * size)..]), cancellation);
-    }
+    public Task SubmitAsync(WireWriter command, ReadOnlyMemory<byte> blob, bool isKept, CancellationToken cancellation) =>
+        new Blobs(this).UploadAsync(blob, isKept, fields => SubmitAsync(command.Raw(fields.Span), cancellation), cancellation);
 
     /// <summary>Reads linearizably, without a block if possible. Queries for the returned height see at least that state.</summary>
     public async Task<(WireReader Response, Height Height)> ReadAsync(WireWriter query, CancellationToken cancellation)
@@ -152,28 +155,9 @@ internal sealed class StoreClient : IExtension
         }
     }
 
-    private string? Setting(string key) => _settings.GetString($"{Section}.{key}") is { Length: > 0 } value ? value : null;
-
-    private string Required(string key) => Setting(key) ?? throw new ConfigurationException($"{Section}.{key} is not set");
-
-    private ReconnectingClient Connect()
+    private ReconnectingClient Connect(ClientOptions options)
     {
-        var tls = default(TlsMode);
-        if (Setting("tls") is { } mode && !(Enum.TryParse(mode, ignoreCase: true, out tls) && Enum.IsDefined(tls)))
-            throw new ConfigurationException($"{Section}.tls is '{mode}'; allowed: {string.Join(", ", Enum.GetNames<TlsMode>())}");
-        var options = new ClientOptions
-        {
-            Genesis = Genesis.Load(Required("genesis-file")),
-            EpochFile = Setting("epoch-file"),
-            Tls = tls,
-            Credentials = (Setting("client-key-file") ?? Setting("grant-file")) is null
-                ? null
-                : ClientCredentials.Load(Required("client-key-file"), Required("grant-file")),
-            HistoryChanged = _ => Follower.Fail(new InvalidOperationException("the chain was restored, so offsets may be used again")),
-        };
-        if ((options.Genesis.Limits.SignedCommands ? options.Problem() : "the chain must have signed commands") is { } problem)
-            throw new ConfigurationException($"{Section}: {problem}");
-        var client = new ReconnectingClient(options);
+        var client = new ReconnectingClient(options with { HistoryChanged = _ => NoteRestore() });
         Stopped.Register(() => _ = CloseAsync());
         return client;
 
@@ -184,8 +168,10 @@ internal sealed class StoreClient : IExtension
         }
     }
 
-    private sealed class Provider : ExtensionIdProvider<StoreClient>
+    private sealed class Stores : ConcurrentDictionary<StoreSettings, StoreClient>, IExtension;
+
+    private sealed class Provider : ExtensionIdProvider<Stores>
     {
-        public override StoreClient CreateExtension(ExtendedActorSystem system) => new(system);
+        public override Stores CreateExtension(ExtendedActorSystem system) => new();
     }
 }

@@ -8,7 +8,7 @@ namespace HotStuff.StateMachine.Events;
 internal sealed class WireWriter
 {
     // The default encoding would give two names with different invalid surrogates the same bytes.
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    public static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly ArrayBufferWriter<byte> _buffer = new(96);
 

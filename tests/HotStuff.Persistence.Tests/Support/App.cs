@@ -22,7 +22,7 @@ internal sealed class App : IAsyncDisposable
         var config = (settings ?? Config.Empty).WithFallback(Patient).WithFallback(HotStuffPersistence.DefaultConfiguration);
         var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
         System = ActorSystem.Create(
-            "app", client is null ? setup : setup.And(new HotStuffClientSetup(client) { LeaseClock = clock ?? TimeProvider.System }));
+            "app", client is null ? setup : setup.And(new HotStuffClientSetup(client) { Clock = clock ?? TimeProvider.System }));
     }
 
     public ActorSystem System { get; }
