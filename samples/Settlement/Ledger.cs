@@ -26,6 +26,8 @@ public sealed class Ledger : TypedStateMachine
     private readonly Table<(string Company, string Counterparty), Position> _positions = new("positions");
     private readonly Table<Guid, Payment> _payments = new("payments");
 
+    public override string StateMachineName => "settlement";
+
     private string Company => Caller?.Owner ?? throw new InvalidOperationException("the ledger needs a chain with authorities");
 
     public Position Apply(SetLimit limit)

@@ -153,7 +153,7 @@ function readTyped(command, stored) {
   ];
 }
 
-// A receipt does not name the state machine. A typed refusal or failure can have the bytes of a get or delete of the key-value store.
+// A chain need not name its state machine. A typed refusal or failure can have the bytes of a get or delete of the key-value store.
 function describe(command, result, machine) {
   const isNotFound = result.length === 1 && result[0] === 3;
   const fitsStore = command[0] === 1 && (result[0] === 1 || isNotFound) || command[0] === 3 && isNotFound;
@@ -237,7 +237,10 @@ try {
     require(hex(trusted).subarray(0, 99).equals(hex(proof.handovers[number]).subarray(0, 99)),
       `there are two conflicting histories: epoch ${number} has another end in the genesis file`);
   });
-  console.log(`proven: ${check(chain, epoch, proof, machine)}`);
+  const named = epoch.stateMachine;
+  const kind = [undefined, 'kv', 'events', 'stored', 'other'].includes(named) ? named : 'typed';
+  require(named === undefined || [undefined, 'other', kind].includes(machine), `the chain's state machine is ${named}`);
+  console.log(`proven: ${check(chain, epoch, proof, machine ?? kind)}`);
 } catch (error) {
   console.error(`not proven: ${error.message}`);
   process.exitCode = 1;

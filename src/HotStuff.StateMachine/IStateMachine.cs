@@ -17,6 +17,13 @@ public interface IStateMachine
     /// </remarks>
     int LatestVersion => 1;
 
+    /// <summary>
+    /// The name by which chains and data directories reject other programs: 1 to 32 lower-case letters, digits, dots and hyphens. Once you
+    /// have chosen one, it must never change. The default names only the kind of state machine.
+    /// </summary>
+    /// <remarks>A state machine that wraps another returns the other's name.</remarks>
+    string StateMachineName => MachineNames.Other;
+
     /// <summary>Applies one command and writes its result.</summary>
     /// <remarks>
     /// Commands are untrusted: respond to malformed ones with your own error result. An exception stops every replica at the same command.

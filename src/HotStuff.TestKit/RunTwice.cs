@@ -32,6 +32,8 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
     /// <inheritdoc/>
     public int LatestVersion => _machine.LatestVersion;
 
+    string IStateMachine.StateMachineName => _machine.StateMachineName;
+
     Exception? IExplainedMachine.LastFailure => (_machine as IExplainedMachine)?.LastFailure;
 
     /// <inheritdoc/>

@@ -55,6 +55,9 @@ public abstract partial class TypedStateMachine
     /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
     public virtual int LatestVersion => 1;
 
+    /// <inheritdoc/>
+    public virtual string StateMachineName => MachineNames.Typed;
+
     EntryStore IStoredMachine.Store => _store;
 
     // A typed command takes about as long as 128 bytes of short key-value commands.

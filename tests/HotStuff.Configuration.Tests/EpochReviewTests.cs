@@ -203,6 +203,7 @@ public sealed class EpochReviewTests
         ProtocolLimits or ReplicaAddress or ReplicaPorts or ReplicaId or Epoch => Variants(value, path),
         null when type == typeof(int?) => [(path, 1)],
         null when type == typeof(ClientAuthorities) => [(path, new ClientAuthorities([Alpha]))],
+        null when type == typeof(string) => [(path, "a")],
         null when type == typeof(Salvage) => [(path, SomeSalvage)],
         _ => throw new InvalidOperationException($"{path} is new: add another value of {type} here, and a name to {nameof(PlainTerms)}"),
     };

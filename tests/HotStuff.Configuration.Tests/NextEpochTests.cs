@@ -219,6 +219,20 @@ public sealed class NextEpochTests
     }
 
     [Fact]
+    public void An_epoch_can_name_only_the_running_state_machine_and_later_epochs_keep_the_name()
+    {
+        var named = NextEpoch.Draft(Current, limits: Current.Limits with { StateMachine = "ledger" });
+        var change = Approve(named, 0, 1, 2).ToChange(Current.Limits);
+
+        Assert.True(new ApprovedChanges(Current, 1, "ledger").IsApproved(change));
+        Assert.False(new ApprovedChanges(Current, 1, "typed").IsApproved(change));
+        Assert.Equal("ledger", NextEpoch.Draft(named.Configuration, limits: Current.Limits).Configuration.Limits.StateMachine);
+        var renamed = Assert.Throws<ConfigurationProblemException>(
+            () => NextEpoch.Draft(named.Configuration, limits: Current.Limits with { StateMachine = "shop" }));
+        Assert.Contains("its name cannot change", renamed.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_change_that_is_forwarded_again_is_not_decoded_again()
     {
         var changes = new ApprovedChanges(Current, latestVersion: 1);

@@ -54,6 +54,17 @@ public sealed class VerifyCommandTests
     }
 
     [Fact]
+    public void A_chain_that_names_its_state_machine_decides_the_reading()
+    {
+        var command = Command(1, "Pay", "{}");
+        byte[] result = [1, .. "Low"u8];
+
+        Assert.Contains(("result", "NO EFFECT: refused Low"), ReceiptWords.Of(command, result, null, "ledger"));
+        Assert.Contains(("result", "value Low"), ReceiptWords.Of(command, result, null, "kv"));
+        Assert.Throws<ProblemException>(() => ReceiptWords.Of(command, result, "kv", "ledger"));
+    }
+
+    [Fact]
     public void A_command_is_not_decoded_for_a_state_machine_that_its_result_does_not_match()
     {
         // A typed service does not understand a put. The store takes a typed query for a delete.
@@ -85,15 +96,32 @@ public sealed class VerifyCommandTests
         var verified = await HotStuffProcess.RunAsync("verify", receipt, "--genesis", genesisFile, "--state-machine", "typed");
         Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
 
-        void Save(byte[] command, byte[] result)
-        {
-            var content = new ReceiptContent(genesis.ChainId, Epoch.Genesis, new Height(1), new ClientId(1), 1, command, result, [], []);
-            var signature = new ReceiptSignature(new ReplicaId(0), [], [], default);
-            new Receipt(content with { Signatures = [signature with { Signature = signer.Sign(content.StatementOf(signature)) }] }).Save(receipt);
-        }
+        void Save(byte[] command, byte[] result) => ReceiptOf(genesis, signer, command, result).Save(receipt);
 
         async Task<string> NodeAsync(params string[] machine) =>
             (await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", [receipt, genesisFile, .. machine])).Succeeded();
+    }
+
+    [NodeFact]
+    public async Task The_sample_verifier_reads_a_receipt_as_the_chain_names_its_state_machine()
+    {
+        using var directory = new TemporaryDirectory();
+        var (genesis, keys) = KeyGenerator.Create("audit", 1, new() { Limits = ChainOptions.Default.Limits with { StateMachine = "ledger" } });
+        string[] files = [directory.File("receipt.json"), directory.File("genesis.json")];
+        using var signer = keys[0].CreateSigner();
+        ReceiptOf(genesis, signer, Command(1, "Pay", "{}"), [1, .. "Low"u8]).Save(files[0]);
+        genesis.Save(files[1]);
+
+        var verified = await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", files);
+
+        Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
+    }
+
+    private static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result)
+    {
+        var content = new ReceiptContent(genesis.ChainId, Epoch.Genesis, new Height(1), new ClientId(1), 1, command, result, [], []);
+        var signature = new ReceiptSignature(new ReplicaId(0), [], [], default);
+        return new Receipt(content with { Signatures = [signature with { Signature = signer.Sign(content.StatementOf(signature)) }] });
     }
 
     private static byte[] Call(string name, string json) => [(byte)name.Length, .. Encoding.UTF8.GetBytes(name + json)];

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Operator;
@@ -104,6 +105,24 @@ public sealed class InspectionTests
     }
 
     [Theory]
+    [InlineData("beta", "beta:till beta:service")]
+    [InlineData("service", "beta:service alpha:service")]
+    [InlineData("beta/service", "beta:service")]
+    public void Refusals_are_selected_by_member_and_no_grant_passes_for_that_of_another_member(string caller, string expected)
+    {
+        var owners = ((string[])["alpha", "beta"]).Select(name => new ListedOwner(TestAuthorities.OwnerOf(name), name, [TestAuthorities.OwnerOf(name)], []));
+        var inspector = new Inspector(new Old.Shop(), hasAuthorities: true) { Names = () => new OwnerNames(OwnerList.Empty, owners) };
+        foreach (var (owner, name) in new[] { ("alpha", "service"), ("alpha", "beta/service"), ("beta", "service"), ("beta", "till") })
+        {
+            var key = Convert.FromHexString(TestAuthorities.OwnerOf(owner));
+            var grant = ClientGrant.Create(default, key, key, name, ClientRights.Read, "", DateTimeOffset.UnixEpoch.AddDays(1), _ => new(new byte[64]));
+            inspector.NoteDenial(new CommandContext { Grant = grant }, [], "may not write");
+        }
+
+        Assert.Equal(expected, string.Join(' ', inspector.Refusals(caller, All).Items.Select(item => $"{item["member"]}:{item["caller"]}")));
+    }
+
+    [Theory]
     [InlineData("memory")]
     [InlineData("disk")]
     public async Task An_operator_finds_a_row_and_the_reasons_for_refusals_on_a_hosted_replica(string store)
@@ -153,6 +172,8 @@ public sealed class InspectionTests
         Assert.Equal(1 + refusals.Count, text.Count);
         Assert.DoesNotContain(text, line => line.Any(char.IsControl));
         Assert.Single(await ItemsAsync("inspect refusals -w audit"));
+        Assert.Single(await ItemsAsync($"inspect refusals -w {refusals[2]!["session"]}"));
+        Assert.Contains("the index is 'x'", (await Assert.ThrowsAsync<CommandProblemException>(() => ItemsAsync("inspect rows items -i x"))).Message, StringComparison.Ordinal);
         Assert.Contains(block, command => (string?)command!["name"] == "Stock" && (int?)command["command"]!["count"] == 2000);
         Assert.Contains(
             "no block at height 999999: the stored blocks are 1 to",

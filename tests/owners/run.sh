@@ -154,7 +154,7 @@ for owner in "${founders[@]}"; do
   [ "$owner" = gamma ] || send "$owner.member.json" "$owner" gamma
 done
 fails gamma cat ../alpha/member.key
-succeeds gamma hotstuff member assemble {alpha,beta,delta,gamma}.member.json --chain settlement
+succeeds gamma hotstuff member assemble {alpha,beta,delta,gamma}.member.json --chain settlement --machine settlement
 send genesis.json gamma alpha beta delta epsilon auditor
 fingerprint=
 for owner in "${founders[@]}"; do

@@ -134,7 +134,7 @@ internal static class ReceiptFile
     public static byte[] Encode(ReceiptContent receipt)
     {
         var json = ProofFile.Begin(Proves, receipt.Chain, receipt.Epoch, receipt.Height);
-        json["client"] = receipt.Client.Value.ToString("x32", null);
+        json["client"] = receipt.Client.ToHex();
         json["sequence"] = receipt.Sequence;
         json["command"] = ProofFile.Hex(receipt.Command);
         json["result"] = ProofFile.Hex(receipt.Result);

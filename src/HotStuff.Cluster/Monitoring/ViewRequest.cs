@@ -25,7 +25,7 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
     /// <summary>For <see cref="InspectedView.Block"/>.</summary>
     public long BlockHeight { get; init; }
 
-    /// <summary>For <see cref="InspectedView.Refusals"/>: a grant's name, a session, or null for all.</summary>
+    /// <summary>For <see cref="InspectedView.Refusals"/>: a member, a grant's name, both, a session, or null for all.</summary>
     public string? Caller { get; init; }
 
     /// <summary>Lists the page. Only a block may be listed while another thread executes commands.</summary>
@@ -38,7 +38,7 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
             InspectedView.Tables => new Listing(state.Machine.Tables().Select(Describe), Next: null),
             InspectedView.Rows => state.Machine.Rows(Rows!, paging),
             InspectedView.Timers => state.Machine.Timers(paging),
-            InspectedView.Changes => state.Machine.Changes(paging),
+            InspectedView.Changes => state.Changes(paging),
             InspectedView.Refusals => state.Refusals(Caller, paging),
             _ => state.Commands(store.FindCommitted(new Height(BlockHeight)) ?? throw NoBlock(store), paging),
         };

@@ -138,6 +138,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             VersionIn = _epochs.VersionIn,
             LimitsIn = _epochs.Known.LimitsIn,
+            Inspector = { Names = () => _epochs.Known.Names },
             Clock = Time,
         };
 

@@ -36,6 +36,10 @@ internal class NodeEnvironment(HostRuntime runtime)
         return ReplicaStores.Open(directory, settings.Durability, genesis.ChainId, self, genesis.Limits);
     }
 
+    /// <summary>Null if the node has no data directory.</summary>
+    public virtual MachineFile? OpenMachineFile(NodeSettings settings) =>
+        settings.Durability == Durability.Memory ? null : new MachineFile(settings.DataDirectory);
+
     public virtual IStateDisk OpenStateDisk(NodeSettings settings) => settings.Durability == Durability.Memory
         ? new MemoryDisk()
         : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes)

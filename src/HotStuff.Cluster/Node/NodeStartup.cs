@@ -24,6 +24,11 @@ internal static class NodeStartup
     {
         CheckSettings(settings, genesis, stateMachine);
         var next = environment.LoadNextEpoch(settings);
+        var (name, machineFile) = (stateMachine.StateMachineName, environment.OpenMachineFile(settings));
+        // Before the store is opened, so that the wrong program leaves nothing behind.
+        EpochRules.RequireMachine(genesis.Limits, name);
+        EpochRules.RequireMachine(next?.Configuration.Limits ?? genesis.Limits, name);
+        machineFile?.Require(stateMachine);
         var opened = environment.OpenStore(settings, genesis, signer.Replica);
         var store = wrap is null ? opened : wrap(opened);
         StepRecorder? recorder = null;
@@ -31,10 +36,12 @@ internal static class NodeStartup
         {
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             var known = new KnownEpochs(genesis, store.Handovers);
+            EpochRules.RequireMachine(known.Chain.Latest.Limits, name);
+            machineFile?.Record(stateMachine, settings.Machine);
             store = environment.OpenArchive(settings, genesis, store, known) ?? store;
             StoredHistory.Reconcile(store, known.Chain);
             var epochs = NodeEpochs.Open(
-                settings, genesis, signer, store, known, next?.Configuration, stateMachine.LatestVersion, environment.Runtime);
+                settings, genesis, signer, store, known, next?.Configuration, stateMachine.LatestVersion, environment.Runtime, name);
             RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(epochs.Self));
             checkPorts(epochs.Self.Address);
             // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.
@@ -58,6 +65,8 @@ internal static class NodeStartup
 
     private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
     {
+        if (!MachineNames.IsValid(stateMachine.StateMachineName))
+            throw new SettingsException($"StateMachineName is '{stateMachine.StateMachineName}'; allowed: {MachineNames.Allowed}");
         if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
             throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
         if (settings.RehearsalFile is { } rehearsal)

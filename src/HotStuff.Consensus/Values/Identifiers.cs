@@ -177,6 +177,9 @@ public readonly record struct ClientId(UInt128 Value) : IComparable<ClientId>
             ((UInt128)(ulong)birth.Number << KeyBits) | (System.Buffers.Binary.BinaryPrimitives.ReadUInt128BigEndian(hash) >> BirthBits));
     }
 
+    /// <summary>The whole id, as receipts, exports and operators' views spell it. A client could match a shorter form.</summary>
+    internal string ToHex() => Value.ToString("x32", null);
+
     /// <summary>Binds a derived id to a <see cref="ProtocolLimits.History"/>. History 0 leaves it unchanged.</summary>
     internal ClientId In(int history) => new(Value ^ (uint)history);
 

@@ -9,6 +9,9 @@ namespace HotStuff.StateMachine;
 /// </summary>
 public sealed class EventStore : StoredStateMachine
 {
+    /// <inheritdoc/>
+    public override string StateMachineName => Consensus.MachineNames.Events;
+
     /// <inheritdoc cref="MachineViews.WasRepeated"/>
     internal bool WasRepeated { get; private set; }
 

@@ -9,9 +9,9 @@ internal class EntryViews(IStateMachine machine, EntryStore store) : MachineView
 
     public override IReadOnlyList<TableSize> Tables() => [new(Table, store.Entries.KnownCount, "bytes", "bytes", [])];
 
-    public override Listing Rows(RowSelection rows, Paging paging) => rows.Table == Table
-        ? rows.Within(ListedRange.All, Shown.BytesOf, key => [.. key, 0]).List(store.Entries, paging, Describe)
-        : throw NoTable(rows.Table, [Table]);
+    public override Listing Rows(RowSelection rows, Paging paging) => rows.Table != Table ? throw NoTable(rows.Table, [Table])
+        : rows.Index is not null ? throw NoIndex(rows, [])
+        : rows.Within(ListedRange.All, Shown.BytesOf, key => [.. key, 0]).List(store.Entries, paging, Describe);
 
     private static JsonObject Describe(byte[] key, Excerpt value) =>
         Shown.Marked(new JsonObject { ["key"] = Shown.Text(key), ["row"] = Shown.Text(value.Bytes) }, value);

@@ -21,6 +21,13 @@ internal sealed class Inspector
 
     public MachineViews Machine { get; }
 
+    /// <summary>The owners' names in the latest known epoch.</summary>
+    public Func<OwnerNames> Names { get; set; } = () => OwnerNames.None;
+
+    /// <summary>Whether a built-in state machine has recently got a command that it could not decode.</summary>
+    public bool HasMalformedCommands => _refusals.NewestFirst()
+        .Any(refused => refused.Reason.Code is nameof(KeyValueStatus.BadCommand) or nameof(Events.EventStatus.Malformed));
+
     /// <summary>Records a command if its result is a refusal.</summary>
     public void NoteResult(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
     {
@@ -36,16 +43,22 @@ internal sealed class Inspector
     public void NoteQuery(in CommandContext context, ReadOnlySpan<byte> query, RefusalReason reason) =>
         Note("query", context, query, reason);
 
-    /// <summary>Lists refusals, newest first: those of one grant name or session, or all.</summary>
+    /// <summary>Lists refusals, newest first: those of one member, grant name, MEMBER/NAME or session, or all.</summary>
     public Listing Refusals(string? caller, Paging paging)
     {
-        var below = paging.Number ?? long.MaxValue;
+        var (below, names) = (paging.Number ?? long.MaxValue, Names());
         return paging.Take(
-            _refusals.NewestFirst().Where(refused => refused.Number < below
-                && (caller is null || caller == refused.Caller || caller == refused.Session?.ToString())),
+            _refusals.NewestFirst().Where(refused => refused.Number < below && (caller is null || IsOf(caller, refused, names))),
             refused => refused.Command.Bytes.Length + (refused.Reason.Detail?.Length ?? 0),
             refused => Paging.CursorAt(refused.Number),
-            Describe);
+            refused => WithMember(Describe(refused), names));
+    }
+
+    /// <summary>Lists changes, newest first.</summary>
+    public Listing Changes(Paging paging)
+    {
+        var (page, names) = (Machine.Changes(paging), Names());
+        return page with { Items = page.Items.Select(change => WithMember(change, names)) };
     }
 
     /// <summary>The name and arguments of a client's command.</summary>
@@ -58,9 +71,26 @@ internal sealed class Inspector
         command => command.Bytes.Length,
         command => Paging.CursorAt(command.Position),
         command => WithCommand(
-            new JsonObject { ["position"] = command.Position, ["session"] = command.Session.ToString(), ["sequence"] = command.Sequence },
+            new JsonObject { ["position"] = command.Position, ["session"] = command.Session.ToHex(), ["sequence"] = command.Sequence },
             Excerpt.Of(command.Bytes.Span, paging.MaxItemBytes),
             isEpochChange: command.Session == EpochChange.Client));
+
+    private static bool IsOf(string caller, RefusedRequest refused, OwnerNames names)
+    {
+        var member = names.Of(refused.Authority);
+        // Any authority can name a grant "beta/service", which must not pass for beta's.
+        if (caller.Split('/', 2) is [var owner, var name] && names.IdOf(owner) is not null)
+            return (owner == member || owner == refused.Authority) && name == refused.Caller;
+        return caller == member || caller == refused.Authority || caller == refused.Caller
+            || (refused.Session is { } session && (caller == session.ToHex() || caller == session.ToString()));
+    }
+
+    private static JsonObject WithMember(JsonObject item, OwnerNames names)
+    {
+        if (item.IndexOf("caller") is >= 0 and var position)
+            item.Insert(position, "member", names.Of((string?)item["authority"]));
+        return item;
+    }
 
     private static IEnumerable<OrderedCommand> CommandsAfter(Block block, long after)
     {
@@ -116,7 +146,7 @@ internal sealed class Inspector
             ["kind"] = refused.Kind,
             ["caller"] = refused.Caller,
             ["authority"] = refused.Authority,
-            ["session"] = refused.Session?.ToString(),
+            ["session"] = refused.Session?.ToHex(),
             ["outcome"] = refused.Reason.Outcome,
             ["code"] = refused.Reason.Code,
             ["detail"] = refused.Reason.Detail,

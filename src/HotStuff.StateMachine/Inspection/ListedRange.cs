@@ -11,6 +11,9 @@ internal sealed record ListedRange(byte[] First, byte[] Limit)
 
     public bool IsDescending { get; init; }
 
+    /// <summary>For an index: gives the key of the entry whose value is listed instead.</summary>
+    public Func<byte[], byte[]>? Target { get; init; }
+
     public static ListedRange StartingWith(byte[] prefix) => new(prefix, KeyValueCommand.EndOf(prefix));
 
     public ListedRange From(byte[]? first) => first is not null && IsBelow(First, first) ? this with { First = first } : this;
@@ -48,6 +51,12 @@ internal sealed record ListedRange(byte[] First, byte[] Limit)
         else
             cursor.Seek(First, Limit);
         for (; cursor.IsValid; cursor.Next())
-            yield return (cursor.Key.ToArray(), Excerpt.Of(cursor.Value, maxValueBytes));
+        {
+            var key = cursor.Key.ToArray();
+            var value = Target is null ? cursor.Value
+                : entries.TryGet(Target(key), out var row) ? row
+                : throw new InspectionException("the index lists a row that the table lacks: has the function of its key changed?");
+            yield return (key, Excerpt.Of(value, maxValueBytes));
+        }
     }
 }

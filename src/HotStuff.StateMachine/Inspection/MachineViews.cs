@@ -26,6 +26,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The number in the change feed of the change that the last command made, if any.</summary>
     public virtual long? ChangeMade => null;
 
+    /// <summary>The names of the tables that the application declares. It reads no state.</summary>
+    public virtual IEnumerable<string> DeclaredTables => [];
+
     public static MachineViews Of(IStateMachine machine) => machine switch
     {
         IInspectedMachine inspected => inspected.Views,
@@ -55,6 +58,9 @@ internal class MachineViews(IStateMachine machine)
     protected static InspectionException NoTable(string name, IEnumerable<string> tables) =>
         InspectionException.Usage($"the table is '{name}'; allowed: {string.Join(", ", tables.DefaultIfEmpty("none"))}");
 
+    protected static InspectionException NoIndex(RowSelection rows, IEnumerable<string> indexes) => InspectionException.Usage(
+        $"the index is '{rows.Index}'; allowed in the table {rows.Table}: {string.Join(", ", indexes.DefaultIfEmpty("none"))}");
+
     private InspectionException Lacks(string view, string kinds) =>
         new($"{machine.GetType().Name} has no {view} that can be inspected: that needs {kinds}");
 }
@@ -73,6 +79,9 @@ internal sealed record TableSize(string Name, long? Rows, string Key, string Row
 /// <summary>Selects rows of a table. Keys are as an operator types them.</summary>
 internal sealed record RowSelection(string Table)
 {
+    /// <summary>The index whose keys select and order the rows; null for the table's own keys.</summary>
+    public string? Index { get; init; }
+
     /// <summary>One key, or the first parts of a composite key.</summary>
     public string? Key { get; init; }
 

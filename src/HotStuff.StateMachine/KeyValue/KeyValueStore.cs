@@ -22,6 +22,8 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     /// <summary>The number of keys. On disk, counting them takes a full scan.</summary>
     public int Count => checked((int)_store.Entries.Count);
 
+    string IStateMachine.StateMachineName => MachineNames.KeyValue;
+
     internal KeyValueChanges Changes => _changes;
 
     EntryStore IStoredMachine.Store => _store;

@@ -33,6 +33,9 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
     /// <inheritdoc/>
     public virtual int LatestVersion => 1;
 
+    /// <inheritdoc/>
+    public virtual string StateMachineName => MachineNames.Stored;
+
     EntryStore IStoredMachine.Store => _store;
 
     /// <summary>The entries. Usable only during <see cref="OnCommand"/> and <see cref="OnQuery"/>.</summary>

@@ -15,6 +15,8 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 
     public override long? ChangeMade => machine.LastRun.Change;
 
+    public override IEnumerable<string> DeclaredTables => AllTables.Select(table => table.Name);
+
     private IEnumerable<ITable> AllTables => machine.Declarations.Tables.Select(declared => declared.Table);
 
     public override IReadOnlyList<TableSize> Tables() =>
@@ -30,12 +32,11 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
     public override Listing Rows(RowSelection rows, Paging paging)
     {
         var table = AllTables.FirstOrDefault(table => table.Name == rows.Table)
-            ?? throw NoTable(rows.Table, AllTables.Select(table => table.Name));
-        // Keys are prefix-free, so a whole key matches one row, and the first parts of a key match all rows that have them.
-        return rows.Within(ListedRange.StartingWith(table.Prefix), text => ParseKey(table, text), key => KeyValueCommand.EndOf(key)).List(
-            store.Entries,
-            paging,
-            (key, row) => Shown.Marked(new JsonObject { ["key"] = KeyOf(table, key), ["row"] = RowOf(table, row.Bytes) }, row));
+            ?? throw NoTable(rows.Table, DeclaredTables);
+        if (rows.Index is not null)
+            return RowsByIndex(table, rows, paging);
+        return RangeOf(rows, table.Prefix, table.KeyFormat, $"table {table.Name}")
+            .List(store.Entries, paging, (key, row) => WithRow([], table, key.AsSpan(table.Prefix.Length), row));
     }
 
     public override Listing Timers(Paging paging)
@@ -80,27 +81,51 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         _ => "command",
     };
 
-    private static byte[] ParseKey(ITable table, string text)
+    private Listing RowsByIndex(ITable table, RowSelection rows, Paging paging)
+    {
+        var index = table.Indexes.FirstOrDefault(index => index.Declaration.Name == rows.Index)
+            ?? throw NoIndex(rows, table.Indexes.Select(index => index.Declaration.Name));
+        if (index.Declaration.Since > Math.Max(1, Clock.Read(store).Version))
+            throw new InspectionException($"the index {rows.Index} is incomplete until version {index.Declaration.Since} is active");
+        var range = RangeOf(rows, index.Prefix, index.KeyFormat, $"index {rows.Index}") with
+        {
+            Target = entry => [.. table.Prefix, .. index.RowKeyOf(entry)],
+        };
+        return range.List(store.Entries, paging, (entry, row) =>
+            WithRow(new() { ["indexKey"] = KeyOf(index.KeyFormat, entry.AsSpan(index.Prefix.Length)) }, table, index.RowKeyOf(entry), row));
+    }
+
+    private static JsonObject WithRow(JsonObject item, ITable table, ReadOnlySpan<byte> key, Excerpt row)
+    {
+        item["key"] = KeyOf(table.KeyFormat, key);
+        item["row"] = RowOf(table, row.Bytes);
+        return Shown.Marked(item, row);
+    }
+
+    // Keys are prefix-free, so a whole key matches only itself, and the first parts of a key match all keys that have them.
+    private static ListedRange RangeOf(RowSelection rows, byte[] prefix, KeyFormat format, string place) =>
+        rows.Within(ListedRange.StartingWith(prefix), text => ParseKey(prefix, format, place, text), key => KeyValueCommand.EndOf(key));
+
+    private static byte[] ParseKey(byte[] prefix, KeyFormat format, string place, string text)
     {
         var key = new ArrayBufferWriter<byte>();
         try
         {
-            table.KeyFormat.Parse(text, key);
-            return [.. table.Prefix, .. key.WrittenSpan];
+            format.Parse(text, key);
+            return [.. prefix, .. key.WrittenSpan];
         }
         catch (Exception exception) when (exception is FormatException or OverflowException or ArgumentException or JsonException
             or InvalidOperationException)
         {
-            throw InspectionException.Usage($"the key is '{text}'; allowed in the table {table.Name}: {table.KeyFormat.Name}");
+            throw InspectionException.Usage($"the key is '{text}'; allowed in the {place}: {format.Name}");
         }
     }
 
-    private static JsonNode? KeyOf(ITable table, byte[] key)
+    private static JsonNode? KeyOf(KeyFormat format, ReadOnlySpan<byte> key)
     {
-        ReadOnlySpan<byte> rest = key.AsSpan(table.Prefix.Length);
         var json = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(json))
-            table.KeyFormat.WriteJson(ref rest, writer);
+            format.WriteJson(ref key, writer);
         return JsonNode.Parse(json.WrittenSpan);
     }
 

@@ -1,19 +1,16 @@
 using System.CommandLine;
-using System.Text;
 using HotStuff.Cluster;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
-using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The state machines of <c>hotstuff node</c>, and the file by which a data directory remembers its own.</summary>
+/// <summary>Chooses among the state machines of the program <c>hotstuff</c>.</summary>
 internal static class BuiltInMachines
 {
-    public const string KeyValue = "kv";
-    public const string Events = "events";
-
-    // Directories of the key-value store have no such file.
-    private const string Marker = "machine";
+    public const string KeyValue = MachineNames.KeyValue;
+    public const string Events = MachineNames.Events;
 
     public static Option<string?> Option(string purpose) => NewOption.OptionalChoice("--machine", purpose, "NAME", KeyValue, Events);
 
@@ -24,29 +21,36 @@ internal static class BuiltInMachines
         : machine is null ? KeyValue
         : throw ProblemException.Usage("--key-value cannot be combined with --machine");
 
-    /// <summary>Creates a node's machine. Another one than before would execute the stored blocks differently, and is refused.</summary>
-    public static IStateMachine Open(NodeSettings settings)
+    /// <summary>The machine for a command without <c>--program</c>: the given one, or the chain's. Null if neither is named.</summary>
+    public static string? Choose(string? given, EpochConfiguration epoch)
     {
-        if (settings.Durability == Durability.Memory)
-            return Create(settings.Machine);
-        var directory = settings.DataDirectory;
-        var stored = StoredIn(directory);
-        if (stored is null)
-            Remember(directory, settings.Machine);
-        else if (stored is not (KeyValue or Events))
-            throw new ProblemException($"{Path.Combine(directory, Marker)} names a state machine that this version does not have");
-        else if (settings.Machine is { } wanted && wanted != stored)
-            throw ProblemException.Usage($"the machine is '{wanted}', but {directory} was created or restored with --machine {stored}");
-        return Create(stored ?? settings.Machine);
+        if (epoch.Limits.StateMachine is { } own && !MachineNames.IsBuiltIn(own))
+            throw ProblemException.Usage($"the chain's state machine is '{own}', which is not built in: name its program with --program");
+        if (given is not null)
+            EpochRules.RequireMachine(epoch.Limits, given);
+        return given ?? epoch.Limits.StateMachine;
     }
 
-    public static void Remember(string directory, string? name)
-    {
-        if (name == Events)
-            ConfigurationFile.Replace(Path.Combine(Directory.CreateDirectory(directory).FullName, Marker), Encoding.UTF8.GetBytes(name));
-    }
+    /// <inheritdoc cref="Choose(string, EpochConfiguration)"/>
+    public static string? Choose(string? given, string genesisFile) =>
+        Choose(given, EpochChain.TrustedBy(Genesis.Load(genesisFile)).Latest);
 
-    private static string? StoredIn(string directory) => Path.Combine(directory, Marker) is var marker && File.Exists(marker)
-        ? Encoding.UTF8.GetString(ConfigurationFile.Read(marker, maxBytes: 64).Span).Trim()
-        : File.Exists(Path.Combine(directory, "CURRENT")) ? KeyValue : null;
+    /// <summary>Creates a node's machine. The node checks it against the chain and the data directory, as in any other host.</summary>
+    public static IStateMachine Open(NodeSettings settings, Genesis genesis)
+    {
+        var file = NodeEnvironment.Real.OpenMachineFile(settings);
+        var limits = EpochChain.TrustedBy(genesis).Latest.Limits;
+        var machine = Create(settings.Machine ?? file?.Name ?? limits.StateMachine);
+        // Other hosts may have removed a wrapper. This one never had any.
+        if (file is { Name: MachineNames.Other })
+            throw file.Mismatch(MachineNames.Other, machine.StateMachineName);
+        if (file is not { Name: null } || settings.Machine != Events)
+            return machine;
+        // Every version names the event store before it creates the data, so data without a name is another machine's.
+        if (file.IsUnknown)
+            throw file.Mismatch(KeyValue, Events);
+        EpochRules.RequireMachine(limits, Events);
+        file.Record(Events);
+        return machine;
+    }
 }

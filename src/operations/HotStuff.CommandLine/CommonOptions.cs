@@ -7,8 +7,17 @@ namespace HotStuff.CommandLine;
 internal static class CommonOptions
 {
     public const string DefaultDirectory = "./local";
+    public const string WorkingDirectory = ".";
 
-    public static Option<string> Directory() => NewOption.Text("--dir", "The directory of a local cluster", DefaultDirectory, "DIR");
+    /// <summary>For the commands that start and stop a local cluster.</summary>
+    public static Option<string> LocalDirectory() => NewOption.Text("--dir", "The directory of a local cluster", DefaultDirectory, "DIR");
+
+    /// <summary>For the commands that use a chain's files.</summary>
+    public static Option<string> Directory() => NewOption.Text(
+        "--dir", $"The folder with genesis.json: {DefaultDirectory} if it has one, or else the current folder", FindDirectory(), "DIR");
+
+    public static string FindDirectory() =>
+        !File.Exists($"{DefaultDirectory}/genesis.json") && File.Exists("genesis.json") ? WorkingDirectory : DefaultDirectory;
 
     public static Option<string?> Genesis(string description) => NewOption.OptionalText("--genesis", description, "FILE");
 

@@ -61,6 +61,11 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
             ProtocolLimits.LatestTypedFormat),
         defaults?.TypedFormat);
 
+    public Option<string?> Machine { get; } = NewOption.OptionalText(
+        "--machine",
+        "Names the chain's state machine for good, so that no other program starts: kv, events, or your program's StateMachineName",
+        "NAME").In(OptionGroup.Chain);
+
     public Option<string?> Authorities { get; } = NewOption.OptionalText(
         "--authorities",
         "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
@@ -69,6 +74,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public IReadOnlyList<Option> All =>
     [
         Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, _wide, Authorities,
+        Machine,
         _storageQuota,
     ];
 
@@ -120,6 +126,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
         StorageQuota = arguments.GivenValue(_storageQuota) switch { null => basis.StorageQuota, 0 => null, var bytes => bytes },
         PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
+        StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
         TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
         Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,
     };

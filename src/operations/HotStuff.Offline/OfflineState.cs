@@ -24,6 +24,7 @@ internal sealed class OfflineState : IDisposable
     {
         if (!HasStore(directory))
             throw new StoreException($"{directory} is not a replica's data directory") { IsWrongDirectory = true };
+        EpochRules.RequireMachine(genesis.Limits, machine.StateMachineName);
         (_directory, _chain) = (directory, genesis.ChainId);
         Store = ReplicaStores.Open(directory, Durability.Os, genesis.ChainId, genesis.Limits);
         Epochs = new KnownEpochs(genesis, Store.Handovers);
@@ -46,10 +47,12 @@ internal sealed class OfflineState : IDisposable
         {
             VersionIn = epoch => epochs.Chain.Find(epoch)?.StateMachineVersion ?? 1,
             LimitsIn = epochs.LimitsIn,
+            Inspector = { Names = () => epochs.Names },
         };
 
-    public static void RequireVersion(EpochConfiguration epoch, IStateMachine machine)
+    public static void RequireMachine(EpochConfiguration epoch, IStateMachine machine)
     {
+        EpochRules.RequireMachine(epoch.Limits, machine.StateMachineName);
         if (epoch.StateMachineVersion > machine.LatestVersion)
         {
             throw new StoreException($"epoch {epoch.Epoch.Number} uses version {epoch.StateMachineVersion} of the rules, "
@@ -66,7 +69,7 @@ internal sealed class OfflineState : IDisposable
         progress ??= WorkProgress.None;
         using var stream = File.OpenRead(file);
         var backup = new Backup(stream, file, genesis, progress);
-        RequireVersion(backup.Epochs.Latest, machine);
+        RequireMachine(backup.Epochs.Latest, machine);
         var scratch = ScratchDirectory.Create();
         OfflineState? offline = null;
         try

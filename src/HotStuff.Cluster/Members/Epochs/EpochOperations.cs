@@ -164,7 +164,11 @@ internal sealed class EpochOperations(
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion
-        ? null
+        ? WhyOtherMachine(next.Configuration.Limits.StateMachine)
         : $"the binary of {self} supports the state machine's rules up to version {epochs.LatestVersion}, "
             + $"not {next.Configuration.StateMachineVersion}: upgrade it first";
+
+    private string? WhyOtherMachine(string? named) => MachineNames.Fits(named, epochs.Factory.Machine)
+        ? null
+        : $"the epoch names the state machine '{named}', but {self} runs '{epochs.Factory.Machine}'";
 }

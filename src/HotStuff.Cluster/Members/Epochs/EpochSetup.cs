@@ -24,11 +24,15 @@ internal sealed class EpochFactory(
     Func<EpochConfiguration, IReplicaSigner> signerIn,
     IClientKeys? clients,
     int latestVersion,
-    HostRuntime runtime)
+    HostRuntime runtime,
+    string machine = MachineNames.Other)
 {
     public KnownEpochs Known => known;
 
     public HostRuntime Runtime => runtime;
+
+    /// <summary>The name of the node's state machine.</summary>
+    public string Machine => machine;
 
     /// <summary>The epoch that the replica is in, according to its last committed block and its safety record.</summary>
     public Epoch Stored()
@@ -45,6 +49,7 @@ internal sealed class EpochFactory(
     {
         var chain = known.Chain.UpTo(epoch);
         var configuration = chain.Latest;
+        EpochRules.RequireMachine(configuration.Limits, machine);
         if (configuration.StateMachineVersion > latestVersion)
         {
             throw new ConfigurationProblemException(
@@ -54,7 +59,7 @@ internal sealed class EpochFactory(
 
         var shares = new ShareCache();
 #pragma warning disable RS0030 // The replica ignores this epoch's certificates once it knows the end.
-        var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion);
+        var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion, machine);
 #pragma warning restore RS0030
         var signer = signerIn(configuration);
         var opening = chain.End?.Opening ?? Block.GenesisCertificate(chain.Latest.ChainId);

@@ -10,7 +10,9 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class KnownEpochs
 {
+    private readonly Genesis _genesis;
     private volatile EpochChain _chain;
+    private volatile Tuple<EpochChain, OwnerNames>? _names;
     private volatile EpochConfiguration? _next;
     private volatile string? _nextAsJson;
     private volatile ProtocolLimits _largest;
@@ -21,6 +23,7 @@ internal sealed class KnownEpochs
     /// <exception cref="ConfigurationProblemException">A handover is invalid, or contradicts the genesis file.</exception>
     public KnownEpochs(Genesis genesis, IEnumerable<Handover> handovers)
     {
+        _genesis = genesis;
         Trusted = new Epoch(genesis.Handovers.Length);
         _chain = EpochChain.TrustedBy(genesis).Merge(handovers, out var problem)
             ?? throw new ConfigurationProblemException($"the stored epochs do not follow from the genesis file: {problem}");
@@ -29,6 +32,11 @@ internal sealed class KnownEpochs
     }
 
     public EpochChain Chain => _chain;
+
+    /// <summary>The owners' names in the latest epoch. They are cached, because an export asks for each command.</summary>
+    public OwnerNames Names => _chain is var chain && _names is { } cached && ReferenceEquals(cached.Item1, chain)
+        ? cached.Item2
+        : (_names = Tuple.Create(chain, _genesis.NamesIn(chain.Latest))).Item2;
 
     /// <summary>The latest epoch that the genesis file lists.</summary>
     public Epoch Trusted { get; }

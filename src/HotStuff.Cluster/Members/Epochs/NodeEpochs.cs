@@ -34,7 +34,8 @@ internal sealed class NodeEpochs
         KnownEpochs known,
         EpochConfiguration? next,
         int latestVersion,
-        HostRuntime runtime)
+        HostRuntime runtime,
+        string machine)
     {
         _time = runtime.Time;
         _moves = genesis.Moves;
@@ -72,7 +73,7 @@ internal sealed class NodeEpochs
         _next = Known.Trusted > (next?.Epoch ?? Epoch.Genesis) ? Known.Chain.Find(Known.Trusted) : next;
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
-        Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion, runtime);
+        Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion, runtime, machine);
         _current = Known.Chain.Find(Factory.Stored())
             ?? throw new StoreException(
                 "the store has blocks of an epoch but not that epoch's start, which happens after running a binary that does not support "
@@ -171,9 +172,10 @@ internal sealed class NodeEpochs
         KnownEpochs known,
         EpochConfiguration? next,
         int latestVersion,
-        HostRuntime runtime)
+        HostRuntime runtime,
+        string machine = MachineNames.Other)
     {
-        var epochs = new NodeEpochs(settings, genesis, signer, store, known, next, latestVersion, runtime);
+        var epochs = new NodeEpochs(settings, genesis, signer, store, known, next, latestVersion, runtime, machine);
         if (settings.MovedTo is { } ignored && epochs.IsObserver)
             throw SettingsReader.Refused("moved-to", ignored, "nothing, because observers cannot announce a move: use hotstuff addresses");
 

@@ -62,6 +62,16 @@ internal static class EpochRules
         return next.NextReplica == expected ? null : $"nextReplica is {next.NextReplica}, and must be {expected}";
     }
 
+    /// <exception cref="ConfigurationProblemException">The chain names another state machine.</exception>
+    public static void RequireMachine(ProtocolLimits limits, string actual)
+    {
+        if (limits.StateMachine is { } named && !MachineNames.Fits(named, actual))
+        {
+            throw new ConfigurationProblemException(
+                $"the chain's state machine is '{named}', not '{actual}': use {MachineNames.ProgramOf(named)}");
+        }
+    }
+
     /// <summary>Explains why an epoch change does not fit in a block; null if it fits.</summary>
     public static string? NoRoom(long bytes, ProtocolLimits limits)
     {
@@ -104,9 +114,10 @@ internal static class EpochRules
 
 /// <summary>
 /// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.
-/// Outdated replicas thus withhold their votes, so no epoch starts that a quorum cannot run.
+/// Outdated replicas thus withhold their votes, so no epoch starts that a quorum cannot run. The same holds for a change that names
+/// another state machine than <paramref name="machine"/>.
 /// </summary>
-internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion) : IEpochChanges
+internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion, string? machine = null) : IEpochChanges
 {
     // Every replica forwards a pending change to all others until it commits. Checking its keys and approvals each time would take more
     // CPU time than a busy replica has, and so keep the change from committing.
@@ -117,7 +128,8 @@ internal sealed class ApprovedChanges(EpochConfiguration current, int latestVers
         if (change.Encoded.Span.SequenceEqual(_lastApproved))
             return true;
         if (NextEpoch.TryRead(change) is not { } next || next.Problem(current) is not null
-            || next.Configuration.StateMachineVersion > latestVersion)
+            || next.Configuration.StateMachineVersion > latestVersion
+            || (machine is not null && !MachineNames.Fits(next.Configuration.Limits.StateMachine, machine)))
         {
             return false;
         }

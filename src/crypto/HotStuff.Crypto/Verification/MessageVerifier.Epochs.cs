@@ -39,7 +39,19 @@ public sealed partial class MessageVerifier
         EndCertificate? before,
         ShareCache? shares = null,
         IClientKeys? clients = null,
-        int latestVersion = int.MaxValue)
+        int latestVersion = int.MaxValue) =>
+#pragma warning disable RS0030 // Both overloads are banned.
+        Create(configuration, before, shares, clients, latestVersion, machine: null);
+#pragma warning restore RS0030
+
+    /// <summary>Also rejects epoch changes that name another state machine than <paramref name="machine"/>.</summary>
+    internal static MessageVerifier Create(
+        EpochConfiguration configuration,
+        EndCertificate? before,
+        ShareCache? shares,
+        IClientKeys? clients,
+        int latestVersion,
+        string? machine)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if ((before?.Epoch.Next ?? Epoch.Genesis) != configuration.Epoch)
@@ -52,7 +64,7 @@ public sealed partial class MessageVerifier
             shares,
             clients,
             before?.Opening,
-            new ApprovedChanges(configuration, latestVersion))
+            new ApprovedChanges(configuration, latestVersion, machine))
         {
             History = configuration.Limits.History,
         };

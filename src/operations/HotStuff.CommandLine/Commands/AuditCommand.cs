@@ -45,13 +45,18 @@ internal sealed class AuditCommand : FileCommand
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
         if (program is not null && machine is not null)
             throw ProblemException.Usage("--program cannot be combined with --key-value or --machine");
-        if (arguments.GetValue(_export) is not null && program is null && machine is null)
-            throw ProblemException.Usage("--export needs --program, --key-value or --machine, because results come from execution");
         var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
         var archives = arguments.GetRequiredValue(_archives);
         if (Array.Find(archives, archive => !Directory.Exists(archive)) is { } missing)
             throw ProblemException.Usage($"there is no directory '{missing}'; allowed: a replica's hotstuff.archive-directory, or a copy");
-        var plan = new AuditPlan(files.GenesisFile(arguments.GetRequiredValue(_genesis)), Array.ConvertAll(archives, Path.GetFullPath))
+        var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
+        if (program is null && (machine ?? export) is not null)
+        {
+            machine = BuiltInMachines.Choose(machine, genesis)
+                ?? throw ProblemException.Usage("--export needs --program, --key-value or --machine, because results come from execution");
+        }
+
+        var plan = new AuditPlan(genesis, Array.ConvertAll(archives, Path.GetFullPath))
         {
             ExportFile = export,
             BackupFile = arguments.GetValue(_backup) is { } backup ? Path.GetFullPath(await files.BackupAsync(backup)) : null,

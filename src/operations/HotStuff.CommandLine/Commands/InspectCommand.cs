@@ -10,6 +10,8 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff inspect</c>: the views of <c>pbm inspect</c> on a backup, and their export.</summary>
 internal sealed class InspectCommand : FileCommand
 {
+    private const string NameOneMachine = "name the chain's state machine with either --program FILE, --key-value or --machine NAME";
+
     private readonly Argument<string> _backup = new("BACKUP") { Description = "A file from 'hotstuff backup'; - for standard input" };
 
     // A variadic argument captures unknown options, so the view's options pass through.
@@ -24,7 +26,7 @@ internal sealed class InspectCommand : FileCommand
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "The chain runs the built-in key-value store");
-    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs");
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of a chain that names none");
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes the page as JSON");
     private readonly Option<string?> _export = NewOption.FileOrPipe(
         "--export", "Writes the whole view, or the rows of all tables, to a new file as JSON Lines; - for standard output");
@@ -48,8 +50,8 @@ internal sealed class InspectCommand : FileCommand
     {
         var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
-        if (program is null == machine is null)
-            throw ProblemException.Usage("name the chain's state machine with either --program FILE, --key-value or --machine NAME");
+        if (program is not null && machine is not null)
+            throw ProblemException.Usage(NameOneMachine);
         var backup = arguments.GetRequiredValue(_backup);
         if (backup != "-" && !Path.Exists(backup))
             throw ProblemException.Usage($"there is no backup file '{backup}'; to inspect a running replica, use 'hotstuff pbm inspect'");
@@ -57,6 +59,8 @@ internal sealed class InspectCommand : FileCommand
         var request = words is [] && arguments.IsGiven(_export) ? null : RequestOf(words);
         var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
+        if (program is null)
+            machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
         backup = Path.GetFullPath(await files.BackupAsync(backup));
         OfflinePlan plan = export is null
             ? new InspectionPlan(genesis, backup, request!)

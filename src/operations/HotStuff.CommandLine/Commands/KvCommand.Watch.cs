@@ -34,7 +34,7 @@ internal sealed partial class KvCommand
                     ?? throw ProblemException.Usage($"--after is '{text}'; allowed: a height, 0 or more, or a position from --positions");
             var prefix = _parent.Key(arguments, _prefix, min: 0);
             var output = new Output(arguments.GetValue(_parent._hex), arguments.GetValue(_positions));
-            var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
+            var options = _parent._credentials.Read(_parent._replicas, arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var start = after ?? new(ChangePlace.EndOf(await KeyValueWatch.NowAsync(client, prefix, cancellationToken)), History: 0);
             Console.Error.WriteLine($"hotstuff: watching after {(start.Place.Position == int.MaxValue ? "height" : "position")} {start}");

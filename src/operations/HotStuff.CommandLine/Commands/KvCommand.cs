@@ -147,7 +147,7 @@ internal sealed partial class KvCommand : HostCommand
             else if (Options.Contains(_parent._wait) && arguments.IsGiven(_parent._wait))
                 throw ProblemException.Usage("--wait can only be used with --proof");
             var command = _command(arguments);
-            var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
+            var options = _parent._credentials.Read(_parent._replicas, arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var result = await AskAllAsync(client, command, arguments, cancellationToken);
 

@@ -93,7 +93,8 @@ internal sealed class NodeCommand : HostCommand
         var control = new LogControl(settings.LogLevel);
         await using var log = NodeLog.Create(control, identity.Replica.ToString(), settings.LogFile);
 
-        var setup = new ReplicaSetup(settings, files, identity, BuiltInMachines.Open(settings), new SerilogLoggers(), control);
+        var machine = BuiltInMachines.Open(settings, identity.Genesis);
+        var setup = new ReplicaSetup(settings, files, identity, machine, new SerilogLoggers(), control);
         var starting = HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
         await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Warm-up makes startup long enough for a signal to arrive during it.

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Operator;
@@ -9,21 +10,22 @@ namespace HotStuff.CommandLine;
 internal sealed class PbmCommand : HostCommand
 {
     private const string DefaultHost = "127.0.0.1";
+    private const int MaxAddressBytes = 1024;
 
     // A variadic argument captures unknown options, so the operator command's options pass through.
     private readonly Argument<string[]> _words = new("command")
     {
         Arity = ArgumentArity.ZeroOrMore,
         HelpName = "[HOST:PORT] [COMMAND...]",
-        Description = $"The node's address (default: {DefaultHost}:{PortPlan.Default.Of(0).Command}) and the operator command. "
-            + "Without a command, opens a prompt. 'help' lists the commands",
+        Description = $"The node's address (default: that of the current folder, or {DefaultHost}:{PortPlan.Default.Of(0).Command}) "
+            + "and the operator command. Without a command, opens a prompt. 'help' lists the commands",
     };
 
     private readonly Option<string?> _directory = NewOption.OptionalText(
-        "--dir", "Calls a replica of the local cluster in this directory, instead of HOST:PORT", "DIR");
+        "--dir", "Takes the address and TLS files from this local cluster or operator's folder, instead of HOST:PORT", "DIR");
     private readonly Option<int?> _replica = NewOption.OptionalInteger(
         "--replica",
-        $"The replica of --dir to call, by default 0; without --dir, of {CommonOptions.DefaultDirectory}",
+        $"The replica of --dir to call, by default 0; without --dir, of {CommonOptions.DefaultDirectory} or the current folder",
         0,
         EpochRules.MaxReplica);
     private readonly Option<bool> _yes = Confirmation.YesOption();
@@ -70,17 +72,43 @@ internal sealed class PbmCommand : HostCommand
     {
         var words = arguments.GetValue(_words) ?? [];
         var (host, port, command) = Read(words);
+        var (hasAddress, isChosen) = (command.Count < words.Length, arguments.IsGiven(_directory) || arguments.IsGiven(_replica));
+        if (hasAddress && isChosen)
+            throw ProblemException.Usage($"{words[0]} cannot be combined with --dir or --replica: each of them selects the node");
+        var folder = new ClusterDirectory(
+            arguments.GetValue(_directory) ?? (isChosen ? CommonOptions.FindDirectory() : CommonOptions.WorkingDirectory));
+        var tls = TlsFilesIn(folder);
         (ReplicaId Replica, ChainId Chain)? expected = null;
-        if (arguments.IsGiven(_directory) || arguments.IsGiven(_replica))
+        if (hasAddress)
         {
-            if (command.Count < words.Length)
-                throw ProblemException.Usage($"{words[0]} cannot be combined with --dir or --replica: each of them selects the node");
-            var (validator, chain) = FindReplica(arguments);
-            port = validator.Address.Ports.Command;
-            expected = (validator.Replica, chain);
+            // Any other node, such as that of a local trial, does not know these certificates.
+            tls = tls is not null && Knows(folder, host, port) ? tls : null;
+        }
+        else if (!arguments.IsGiven(_replica) && OwnNodeIn(folder) is { } own)
+        {
+            (host, port) = own;
+        }
+        else if (isChosen || folder.HasCluster)
+        {
+            var (validator, chain) = FindReplica(folder, new ReplicaId(arguments.GetValue(_replica) ?? 0));
+            // Without TLS, neither a token nor a command leaves this machine unless the operator names the host.
+            (host, port) = (tls is null ? DefaultHost : validator.Address.Host, validator.Address.Ports.Command);
+            expected = isChosen ? (validator.Replica, chain) : null;
         }
 
-        using var security = Security(arguments);
+        using var security = Security(arguments) ?? (tls is null ? null : CommandSecurity.Load(tls.Certificate, tls.Key, tls.Trust));
+        return await CallAsync(arguments, (host, port), security, expected, command, cancellationToken);
+    }
+
+    private async Task<int> CallAsync(
+        ParseResult arguments,
+        (string Host, int Port) node,
+        CommandSecurity? security,
+        (ReplicaId Replica, ChainId Chain)? expected,
+        IReadOnlyList<string> command,
+        CancellationToken cancellationToken)
+    {
+        var (host, port) = node;
         if (security?.Problem() is { } problematic)
             await Console.Error.WriteLineAsync($"hotstuff: {problematic}");
         var endpoint = new CommandEndpoint(host, port, arguments.GetValue(_tokenFile) is { } file ? TokenFile.Load(file) : null, security);
@@ -117,15 +145,35 @@ internal sealed class PbmCommand : HostCommand
         }
     }
 
-    private (Validator Validator, ChainId Chain) FindReplica(ParseResult arguments)
+    private static TlsFiles? TlsFilesIn(ClusterDirectory folder) =>
+        folder.Find("ca.pem") is { } trust && folder.Find($"{Deployment.Operator}.pem") is { } certificate
+        && folder.Find($"{Deployment.Operator}.key") is { } key
+            ? new TlsFiles(trust, certificate, key)
+            : null;
+
+    private static (string Host, int Port)? OwnNodeIn(ClusterDirectory folder)
     {
-        var directory = new ClusterDirectory(arguments.GetValue(_directory) ?? CommonOptions.DefaultDirectory);
-        var replica = new ReplicaId(arguments.GetValue(_replica) ?? 0);
-        var epoch = EpochConfiguration.Of(directory.LoadGenesis());
+        if (!File.Exists(folder.NodeAddressFile))
+            return null;
+        var text = Encoding.UTF8.GetString(ConfigurationFile.Read(folder.NodeAddressFile, MaxAddressBytes).Span).Trim();
+        return HostNames.TryParseEndPoint(text, out var host, out var port, out _)
+            ? (host, port)
+            : throw ProblemException.Usage($"{folder.NodeAddressFile} has '{Printable.Of(text)}'; allowed: HOST:PORT");
+    }
+
+    private static bool Knows(ClusterDirectory folder, string host, int port) => OwnNodeIn(folder) == (host, port)
+        || (folder.HasCluster && folder.LoadGenesis() is var genesis && EpochChain.TrustedBy(genesis).Latest.Terms.Nodes
+            .Select(node => genesis.Moves.Apply(node).Address).Any(address => address.Host == host && address.Ports.Command == port));
+
+    private (Validator Validator, ChainId Chain) FindReplica(ClusterDirectory directory, ReplicaId replica)
+    {
+        var genesis = directory.LoadGenesis();
+        var latest = EpochChain.TrustedBy(genesis).Latest;
+        var epoch = latest.FindNode(replica) is null ? EpochConfiguration.Of(genesis) : latest;
         if (epoch.Find(replica) is null && File.Exists(directory.EpochFile(replica)))
             epoch = NextEpoch.Load(directory.EpochFile(replica)).Configuration;
         return epoch.FindNode(replica) is { } validator
-            ? (validator, epoch.ChainId)
+            ? (genesis.Moves.Apply(validator), epoch.ChainId)
             : throw ProblemException.Usage(
                 $"{_replica.Name} is '{replica.Index}'; allowed: 0 to {epoch.Validators.Length - 1}, or HOST:PORT for a later replica");
     }
@@ -141,4 +189,6 @@ internal sealed class PbmCommand : HostCommand
                 + "a client certificate is sent only over TLS, which also verifies the node's certificate");
         return trust is null ? null : CommandSecurity.Load(certificate, key, trust);
     }
+
+    private sealed record TlsFiles(string Trust, string Certificate, string Key);
 }

@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The file layout of a local cluster.</summary>
+/// <summary>The file layout of a local cluster, or of an operator's folder.</summary>
 internal sealed class ClusterDirectory(string root)
 {
     public string Root { get; } = Path.GetFullPath(root);
@@ -19,6 +19,12 @@ internal sealed class ClusterDirectory(string root)
 
     /// <summary>Null if the file is missing, as after <c>keygen</c>.</summary>
     public string? SharedSettings => File.Exists(ConfigFile) ? ConfigFile : null;
+
+    /// <summary>Holds the HOST:PORT that <c>pbm</c> calls by default. A genesis file does not say which node is the operator's.</summary>
+    public string NodeAddressFile => Path.Combine(Root, "node.address");
+
+    /// <summary>The path of a file in this directory; null if it is missing.</summary>
+    public string? Find(string name) => Path.Combine(Root, name) is var path && File.Exists(path) ? path : null;
 
     public string KeyFile(ReplicaId id) => Path.Combine(Root, $"replica-{id.Index}.key");
 
@@ -34,7 +40,8 @@ internal sealed class ClusterDirectory(string root)
     public Genesis LoadGenesis() => HasCluster
         ? Genesis.Load(GenesisFile)
         : throw ProblemException.Usage(
-            $"--dir is '{Root}', which has no cluster (no genesis.json); 'hotstuff up --dir {Root}' creates one");
+            $"--dir is '{Root}', which has no cluster (no genesis.json); for an existing chain, run the command in the folder of its "
+            + $"genesis.json; for a new local cluster, run: {Shell.Line("hotstuff", "up", "--dir", Root)}");
 
     public NodeSettings NodeSettings(ReplicaId id, IDictionary? environment = null) => Cluster.NodeSettings.From(NodeConfiguration.Load(
         SharedSettings,

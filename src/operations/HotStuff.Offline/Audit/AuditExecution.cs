@@ -22,7 +22,7 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
 
     public void Committed(Block block)
     {
-        OfflineState.RequireVersion(epochs.Chain.Find(block.Epoch)!, machine);
+        OfflineState.RequireMachine(epochs.Chain.Find(block.Epoch)!, machine);
         try
         {
             state.Execute(block);

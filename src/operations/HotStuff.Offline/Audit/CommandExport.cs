@@ -66,7 +66,8 @@ internal sealed class CommandExport : IExecutionObserver, IDisposable
         _json.WriteNumber("position", context.Position);
         _json.WriteString("time", Shown.Time(context.Time));
         _json.WriteString("kind", kind);
-        _json.WriteString("session", kind is OfClient ? $"{context.Client.Value:x32}" : null);
+        _json.WriteString("session", kind is OfClient ? context.Client.ToHex() : null);
+        _json.WriteString("member", _state.Inspector.Names().Of(context.Grant?.Owner));
         _json.WriteString("caller", context.Grant?.Name);
         _json.WriteString("authority", context.Grant?.Owner);
         _json.WriteString("requestId", kind is OfClient ? Views.RequestIdOf(command) : null);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
@@ -30,6 +31,14 @@ internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewReq
             Progress.Count("exported", "lines", ++count);
             if (count % Paging.MaxLimit == 0)
                 file.FlushIfDue();
+        }
+
+        // The only sign of the wrong state machine that a chain without a name gives.
+        if (count == 0 && Request is null && backup.Epochs.Chain.Latest.Limits.StateMachine is null
+            && MachineNames.IsBuiltIn(machine.StateMachineName) && backup.State.Inspector.HasMalformedCommands)
+        {
+            throw new StoreException($"the state machine '{machine.StateMachineName}' finds no rows, and does not understand commands "
+                + "in the backup: name the chain's own with --program or --machine");
         }
 
         file.Complete();

@@ -18,7 +18,10 @@ internal sealed class InspectPalette : ICommandPalette
     private static readonly CommandOption From = new("-f", "--from", "KEY", "The lowest key");
     private static readonly CommandOption Before = new("-b", "--before", "KEY", "The key before which the rows end");
     private static readonly CommandOption Reverse = new("-r", "--reverse", null, "Lists the highest key first");
-    private static readonly CommandOption Caller = new("-w", "--caller", "CALLER", "Only the refusals of this grant name or session");
+    private static readonly CommandOption Caller = new(
+        "-w", "--caller", "CALLER", "Only the refusals of this member, grant name, MEMBER/NAME or session");
+
+    private static readonly CommandOption Index = new("-i", "--index", "INDEX", "Selects and orders the rows by the keys of this index");
 
     public string Name => "inspect";
 
@@ -27,7 +30,7 @@ internal sealed class InspectPalette : ICommandPalette
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         View("tables", operand: null, "Lists the tables with their numbers of rows"),
-        View("rows", "TABLE", "Lists a table's rows in key order", Key, From, Before, Reverse, Limit, Cursor),
+        View("rows", "TABLE", "Lists a table's rows in key order", Index, Key, From, Before, Reverse, Limit, Cursor),
         View("timers", operand: null, "Lists the pending timers, the next one first", Limit, Cursor),
         View("changes", operand: null, "Lists the recent changes, newest first", Limit, Cursor),
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
@@ -86,6 +89,7 @@ internal sealed class InspectPalette : ICommandPalette
 
     private static RowSelection RowsOf(CommandArguments arguments) => new(arguments.Operand!)
     {
+        Index = arguments.Text(Index),
         Key = arguments.Text(Key),
         From = arguments.Text(From),
         Before = arguments.Text(Before),

@@ -5,7 +5,7 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff down</c>: stops a local cluster and keeps its data.</summary>
 internal sealed class DownCommand : HostCommand
 {
-    private readonly Option<string> _directory = CommonOptions.Directory();
+    private readonly Option<string> _directory = CommonOptions.LocalDirectory();
 
     public DownCommand()
         : base("down", "Stops the local cluster in a directory, and keeps its data.") => Options.Add(_directory);

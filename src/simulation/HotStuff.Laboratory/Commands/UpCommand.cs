@@ -10,7 +10,7 @@ internal sealed class UpCommand : HostCommand
 
     // Take a snapshot every 1,000 blocks. Proofs of values need a checkpoint, and a trial cluster rarely reaches the default of 10,000.
     private readonly ClusterOptions _cluster = new(ChainOptions.Default.Limits with { SnapshotBlocks = 1000 });
-    private readonly Option<string> _directory = CommonOptions.Directory();
+    private readonly Option<string> _directory = CommonOptions.LocalDirectory();
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string?> _epoch = NewOption.OptionalText(
         "--epoch", "The current epoch's file, for replicas that have new keys and no data", "FILE");

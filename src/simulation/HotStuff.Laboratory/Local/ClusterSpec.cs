@@ -114,7 +114,8 @@ internal sealed record ClusterSpec
     /// <summary>Creates keys, genesis file and configuration in <paramref name="directory"/>.</summary>
     public Genesis CreateFiles(ClusterDirectory directory)
     {
-        var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = Limits };
+        var limits = Limits with { StateMachine = Machine };
+        var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = limits };
         var (genesis, keys) = KeyGenerator.Create(
             "local", Replicas, chain, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)));
         Directory.CreateDirectory(directory.Root);

@@ -43,6 +43,8 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public override IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => store;
 
+    public override MachineFile? OpenMachineFile(NodeSettings settings) => null;
+
     public override IStateDisk OpenStateDisk(NodeSettings settings) => new DriveStateDisk(drive, process);
 
     public override ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.Storage;
@@ -16,7 +17,7 @@ internal sealed class RestoreCommand : FileCommand
     };
 
     private readonly Option<string?> _data = NewOption.OptionalText("--data", "The replica's data directory, which must be empty", "DIR");
-    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine that the chain runs, if not kv");
+    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of a chain that names none");
     private readonly Option<string?> _save = NewOption.FileOrPipe("--save", "Writes the result as one backup; - for a pipe");
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Only reports what each copy proves, and what is kept and lost");
     private readonly CopyOptions _copies = new();
@@ -54,6 +55,8 @@ internal sealed class RestoreCommand : FileCommand
         using var target = data is null || isDry ? null : new NewDirectory(data);
         using var copies = new OpenCopies(options, files, cancellationToken);
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
+        if (arguments.GetValue(_machine) is { } given)
+            EpochRules.RequireMachine(plan.Epochs.Latest.Limits, given);
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
             : [.. await copies.FindNewerObserversAsync(plan), .. await CheckLossAsync(arguments, options, plan, cancellationToken)];
         copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
@@ -67,12 +70,14 @@ internal sealed class RestoreCommand : FileCommand
 
         if (target is null)
             return ExitCode.Ok;
-        BuiltInMachines.Remember(target.Path, arguments.GetValue(_machine));
+        if ((plan.Epochs.Latest.Limits.StateMachine ?? arguments.GetValue(_machine)) is { } machine)
+            new MachineFile(target.Path).Record(machine);
         new Restoration(plan.History) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
             .Into(target, options.Genesis);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
         files.Report(isLost
-            ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run hotstuff epoch salvage."
+            ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run:\n  "
+                + Shell.Line(["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments)])
             : "Start the replica. It fetches the later blocks from the others.");
         return ExitCode.Ok;
     }

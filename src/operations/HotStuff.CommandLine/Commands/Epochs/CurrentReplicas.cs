@@ -42,6 +42,10 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     /// <summary>Whether an option names the genesis file.</summary>
     public bool IsGiven(ParseResult arguments) => arguments.IsGiven(_genesis) || arguments.IsGiven(_directory);
 
+    /// <summary>The given options, for a next step that must find the same replicas.</summary>
+    public IEnumerable<string> Repeat(ParseResult arguments) => ((Option[])[_directory, _genesis, _epoch]).Where(arguments.IsGiven)
+        .SelectMany(option => (string[])[option.Name, arguments.GetResult(option)!.Tokens[^1].Value]);
+
     /// <summary>Null if the genesis file is named instead.</summary>
     public ClusterDirectory? LocalCluster(ParseResult arguments) =>
         arguments.GetValue(_genesis) is null ? new ClusterDirectory(arguments.GetRequiredValue(_directory)) : null;

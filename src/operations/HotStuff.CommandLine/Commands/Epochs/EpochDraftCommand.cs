@@ -146,7 +146,7 @@ internal sealed class EpochDraftCommand : HostCommand
         plan.Save(file);
         Console.Out.WriteLine(
             $"{file}: epoch {plan.Terms.Epoch.Number} with {EpochReview.NodesOf(plan.Terms)}, without share keys");
-        var command = $"hotstuff keygen --distributed --epoch {Path.GetFileName(file)}";
+        var command = $"hotstuff keygen --distributed --epoch {Shell.Word(Path.GetFileName(file))}";
         // Admitted members take part with hotstuff member check.
         foreach (var validator in plan.Terms.Validators.Where(one => one.IdentityKey is "" || current.FindNode(one.Replica) is not null))
         {

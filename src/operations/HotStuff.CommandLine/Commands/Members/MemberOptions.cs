@@ -88,7 +88,8 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
         .. Joining.Select(member => Observes(member, current)
             ? $"{member.Name} becomes a validator with {ReplicaOf(member, next)}"
             : $"{member.Name} joins with {(JoinAsObservers ? "the observer " : "")}{ReplicaOf(member, next)}, and runs: "
-                + $"hotstuff member check {Path.GetFileName(file)}{(NeedsCeremony(current) && !JoinAsObservers ? " --exchange DIR" : "")}"),
+                + $"hotstuff member check {Shell.Word(Path.GetFileName(file))}"
+                + (NeedsCeremony(current) && !JoinAsObservers ? " --exchange DIR" : "")),
     ];
 
     private static IEnumerable<string> AuthoritiesOf(IEnumerable<Member> members) =>

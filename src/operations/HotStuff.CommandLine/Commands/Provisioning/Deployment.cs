@@ -31,6 +31,8 @@ internal sealed record Deployment(
         issuer.Save(Path.Combine(desk, "ca.key"));
         TextFiles.Create(Path.Combine(desk, "ca.pem"), issuer.Certificate);
         issuer.ForOperator(Operator, Days).Save(Path.Combine(desk, Operator));
+        var first = Machines[0].Machine.Validator.Address;
+        TextFiles.Create(new ClusterDirectory(desk).NodeAddressFile, $"{first.At(first.Ports.Command)}\n");
         var httpToken = SignerToken.New();
         TextFiles.CreateSecret(Path.Combine(desk, "http.token"), httpToken);
 
@@ -57,9 +59,7 @@ internal sealed record Deployment(
         var clients = $"{directory}/{Operator}/{FirstClient}.key{(machine.Program is null ? "" : " and of your program")}";
         var end = TimeProvider.System.GetUtcNow().AddDays(Days);
         Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(hasGrants ? $", and the rights of {clients}" : "")}");
-        var quoted = directory.All(character => char.IsLetterOrDigit(character) || "/._-".Contains(character, StringComparison.Ordinal))
-            ? directory
-            : $"'{directory.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        var quoted = Shell.Word(directory);
         var next = IsKubernetes ? [$"kubectl apply -k {quoted}"] : StartOf(machine, $"{quoted}/{machine.Name}");
         var where = IsKubernetes ? "" : !machine.IsIndependent ? ", for each machine" : $", on {machine.Validator.Address.Host}";
         if (machine.ArchiveVolume is null)

@@ -18,7 +18,6 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The absolute path of your own .NET program on the machine, which then runs instead of hotstuff node", "PATH");
 
-    private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory, which must not exist yet", "production", "DIR");
     private readonly Option<bool> _signers = NewOption.Flag(
         "--signers", "Keeps each replica's keys in a separate signer process, which never signs conflicting messages");
@@ -45,7 +44,7 @@ internal sealed class ProvisionCommand : HostCommand
 
     public ProvisionCommand()
         : base("provision", "Creates the deployment files for all machines of a new cluster, or for your own replica of a chain.") =>
-        Add([_hosts, .. _own.All, _out, _program, _machine, _signers, .. _history.All, _kubernetes, _ipv6, _days, .. OfNewChain]);
+        Add([_hosts, .. _own.All, _out, _program, Machine, _signers, .. _history.All, _kubernetes, _ipv6, _days, .. OfNewChain]);
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -54,7 +53,10 @@ internal sealed class ProvisionCommand : HostCommand
         "hotstuff provision --genesis genesis.json --key replica-0.key --authority authority.key --signers --program /opt/ledger/Ledger",
     ];
 
-    private IReadOnlyList<Option> OfNewChain => [_open, _chain, _basePort, _terms.Protocol, _terms.Signatures, .. _terms.Limits.All];
+    private Option<string?> Machine => _terms.Limits.Machine;
+
+    private IReadOnlyList<Option> OfNewChain =>
+        [_open, _chain, _basePort, _terms.Protocol, _terms.Signatures, .. _terms.Limits.All.Except([Machine])];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -63,8 +65,11 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_out.Name} must name a new directory");
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists and was not changed; --out DIR writes elsewhere");
-        if (arguments.IsGiven(_machine) && arguments.IsGiven(_program))
-            throw ProblemException.Usage($"{_machine.Name} cannot be combined with {_program.Name}, which has its own state machine");
+        var isBuiltIn = MachineNames.IsBuiltIn(arguments.GetValue(Machine));
+        if (isBuiltIn && arguments.IsGiven(_program))
+            throw ProblemException.Usage($"{Machine.Name} cannot be combined with {_program.Name}, which has its own state machine");
+        if (!isBuiltIn && !arguments.IsGiven(_program) && arguments.GetValue(Machine) is { } name)
+            throw ProblemException.Usage($"{Machine.Name} is '{name}'; allowed: kv, events, or with {_program.Name} its StateMachineName");
         var own = _own.Read(arguments);
         if (own is null && !arguments.IsGiven(_hosts))
             throw ProblemException.Usage($"{_hosts.Name} is missing; allowed: {_hosts.Name} for a new cluster, or --genesis with --key");
@@ -102,6 +107,8 @@ internal sealed class ProvisionCommand : HostCommand
     {
         if (own.Validator.Address.Host.Equals(Deployment.Operator, StringComparison.OrdinalIgnoreCase))
             throw ProblemException.Usage($"the replica's host is '{Deployment.Operator}', which is reserved for the operator's folder");
+        if (arguments.GetValue(Machine) is { } name)
+            EpochRules.RequireMachine(own.Latest.Limits, name);
         own.Genesis.Save(Path.Combine(desk, "genesis.json"));
         var machine = MachineOf(arguments, own.Genesis, own.Validator, own);
         return new Deployment(own.Genesis, [(machine, own.Keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
@@ -129,7 +136,8 @@ internal sealed class ProvisionCommand : HostCommand
             BackupVolume = backups,
             Epoch = own?.Epoch,
             Program = ProgramOf(arguments),
-            StateMachine = arguments.GetValue(_machine),
+            StateMachine = arguments.IsGiven(_program) ? null
+                : BuiltInMachines.Choose(arguments.GetValue(Machine), own?.Latest ?? EpochConfiguration.Of(genesis)),
         };
     }
 
@@ -144,6 +152,9 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
         var limits = terms.Limits;
+        // In an older format, only the nodes' settings name a built-in machine.
+        if (!limits.Format.MayNameStateMachine && MachineNames.IsBuiltIn(limits.StateMachine))
+            limits = limits with { StateMachine = null };
         if (authority is null && limits.Authorities is not null)
             throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)

@@ -1,18 +1,33 @@
 using System.Text;
+using HotStuff.Consensus;
 using HotStuff.Typed;
 
 namespace HotStuff.CommandLine;
 
 /// <summary>Formats the command and result of a receipt. samples/verify-receipt/verify.mjs prints the same for typed services.</summary>
 /// <remarks>
-/// Nothing that the replicas sign names the state machine, and a client chooses the bytes of its command. So a reading always states its
-/// assumption, and there is none if both kinds of state machine could have given this result.
+/// A client chooses the bytes of its command. So unless the chain names the kind of its state machine, a reading states its assumption,
+/// and there is none if both kinds could have given this result.
 /// </remarks>
 internal static class ReceiptWords
 {
-    public const string KeyValue = "kv";
-    public const string Typed = "typed";
-    public const string Other = "other";
+    public const string KeyValue = MachineNames.KeyValue;
+    public const string Typed = MachineNames.Typed;
+    public const string Other = MachineNames.Other;
+
+    /// <summary>Returns labelled lines for a chain whose terms have the state machine <paramref name="named"/>, or none.</summary>
+    /// <exception cref="ProblemException">The user's choice contradicts the chain.</exception>
+    public static IReadOnlyList<(string What, string Text)> Of(
+        ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> result, string? machine, string? named)
+    {
+        if (named is null)
+            return Of(command, result, machine);
+        // An application's own name does not say whether it is typed.
+        var kind = MachineNames.IsChosen(named) ? Typed : named;
+        if (machine is not (null or Other) && machine != kind)
+            throw ProblemException.Usage($"--state-machine is '{machine}', but the chain's state machine is '{named}'");
+        return [("machine", named), .. Of(command, result, machine ?? kind).Where(line => kind != named || line.What != "assuming")];
+    }
 
     /// <summary>Returns labelled lines. <paramref name="machine"/> is null if the user has not named the state machine.</summary>
     public static IReadOnlyList<(string What, string Text)> Of(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> result, string? machine)

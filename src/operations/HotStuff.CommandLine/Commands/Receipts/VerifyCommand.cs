@@ -13,7 +13,7 @@ internal sealed class VerifyCommand : HostCommand
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
     private readonly Option<string?> _machine = NewOption.OptionalChoice(
         "--state-machine",
-        "The chain's state machine, which a receipt does not name; by default the one that its bytes fit",
+        "The kind of state machine, if the chain does not name it; by default the one that the receipt's bytes fit",
         "KIND",
         ReceiptWords.KeyValue,
         ReceiptWords.Typed,
@@ -52,13 +52,17 @@ internal sealed class VerifyCommand : HostCommand
 
     private static void Print(Genesis genesis, ProvenCommand proven, string? machine)
     {
+        var latest = LatestEpoch(genesis, proven.Receipt.Content.Handovers);
+        var words = ReceiptWords.Of(proven.Command, proven.Result, machine, latest.Limits.StateMachine);
         Console.WriteLine("proven: the replicas executed this command");
         Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
         Print("height", $"{proven.Height.Number}");
-        foreach (var (what, text) in ReceiptWords.Of(proven.Command, proven.Result, machine))
+        foreach (var (what, text) in words)
             Print(what, text);
+        Print("session", proven.Client.ToHex());
+        // Scripts written for 0.3.0 read this line.
         Print("client", $"{proven.Client}, command {proven.Sequence}");
-        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
+        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch));
     }
 
     private static void Print(Genesis genesis, ProvenValue proven)
@@ -69,11 +73,14 @@ internal sealed class VerifyCommand : HostCommand
         Print("key", Exact.Word(proven.Key.Span));
         if (proven.Value is { } value)
             Print("value", Exact.Word(value.Span));
-        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
+        Print("signed by", SignersOf(genesis.NamesIn(LatestEpoch(genesis, proven.Proof.Content.Handovers)), proven.Signers, proven.Epoch));
     }
 
     private static void Print(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
 
-    private static string SignersOf(IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
-        $"{string.Join(", ", signers)}: f+1 of the replicas of epoch {epoch.Number}";
+    private static EpochConfiguration LatestEpoch(Genesis genesis, IEnumerable<Handover> verified) =>
+        EpochChain.TrustedBy(genesis).Merge(verified, out _)!.Latest;
+
+    private static string SignersOf(OwnerNames names, IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
+        $"{names.Labels(signers)}: f+1 of the replicas of epoch {epoch.Number}";
 }

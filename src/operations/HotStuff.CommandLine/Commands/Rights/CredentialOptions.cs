@@ -8,6 +8,8 @@ namespace HotStuff.CommandLine;
 /// <summary>Client credential options for chains with authorities.</summary>
 internal sealed class CredentialOptions
 {
+    private static readonly CredentialFiles OfFolder = new($"{Deployment.FirstClient}.key", $"{Deployment.FirstClient}.grant");
+
     private readonly Option<string?> _key = NewOption.OptionalText(
         "--client-key", "The client's key file, for a chain that has authorities", "FILE").In(OptionGroup.Connection);
 
@@ -16,10 +18,14 @@ internal sealed class CredentialOptions
 
     public IReadOnlyList<Option> All => [_key, _grant];
 
+    /// <summary>A command that finds its chain in the current folder also uses the client of that folder.</summary>
     /// <exception cref="ProblemException">Only one option is given, or the chain has no authorities.</exception>
-    public ClientOptions AddTo(ClientOptions client, ParseResult arguments)
+    public ClientOptions Read(CurrentReplicas replicas, ParseResult arguments)
     {
-        if (Files(arguments) is not { } files)
+        var client = replicas.Read(arguments);
+        var usesFolder = client.Genesis.Limits.Authorities is not null && !replicas.IsGiven(arguments)
+            && CommonOptions.FindDirectory() == CommonOptions.WorkingDirectory && File.Exists(OfFolder.Key) && File.Exists(OfFolder.Grant);
+        if ((Files(arguments) ?? (usesFolder ? OfFolder : null)) is not { } files)
             return client;
         _ = AuthoritiesOf(client.Genesis);
         return client with { Credentials = files.Load() };

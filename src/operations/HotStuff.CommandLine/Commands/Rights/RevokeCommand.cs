@@ -26,7 +26,7 @@ internal sealed class RevokeCommand : HostCommand
         var given = arguments.GetRequiredValue(_client);
         var grant = File.Exists(given) ? GrantFile.Load(given) : null;
         var key = grant?.ClientKey.ToArray() ?? PublicKeys.Read("KEY", given);
-        var options = _credentials.AddTo(_replicas.Read(arguments), arguments);
+        var options = _credentials.Read(_replicas, arguments);
         if (options.Credentials is null)
             throw ProblemException.Usage("--client-key and --grant are missing; revoke needs a grant with the administer right");
         await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);

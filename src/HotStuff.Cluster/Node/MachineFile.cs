@@ -1,0 +1,78 @@
+using System.Text;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The file in which a data directory names its state machine. Another one would execute the stored blocks differently.</summary>
+/// <remarks>
+/// The first line is the name, which is all that version 0.3.0 accepts for a built-in machine. For other machines, the class follows, for
+/// error messages only, and then the names of a typed service's tables.
+/// </remarks>
+internal sealed class MachineFile
+{
+    private const int MaxBytes = 1024 * 1024;
+
+    private readonly string _directory;
+    private readonly string _path;
+    private readonly string[] _lines;
+
+    public MachineFile(string directory)
+    {
+        (_directory, _path) = (directory, Path.Combine(directory, "machine"));
+        var text = File.Exists(_path) ? Encoding.UTF8.GetString(ConfigurationFile.Read(_path, MaxBytes).Span) : "";
+        _lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        IsUnknown = Name is null && File.Exists(Path.Combine(directory, "CURRENT"));
+    }
+
+    /// <summary>Null if there is no such file.</summary>
+    public string? Name => _lines.FirstOrDefault();
+
+    /// <summary>Whether the directory has data but no name: it is from an older version, or from the backup of an unnamed chain.</summary>
+    public bool IsUnknown { get; }
+
+    /// <exception cref="ConfigurationProblemException">The directory belongs to another state machine.</exception>
+    public void Require(IStateMachine machine)
+    {
+        var actual = machine.StateMachineName;
+        // An unnamed IStateMachine may be a wrapper of any other unnamed one.
+        if (Name is not { } name || (!MachineNames.IsChosen(name) && (name is MachineNames.Other || actual is MachineNames.Other)))
+            return;
+        // Tables keep their names, so they tell unnamed services apart.
+        var hasOtherTables = name is MachineNames.Typed && _lines is [_, _, .. { Length: > 0 } tables]
+            && !MachineViews.Of(machine).DeclaredTables.Intersect(tables, StringComparer.Ordinal).Any();
+        if (hasOtherTables || !MachineNames.Fits(name, actual))
+            throw Mismatch(name, actual);
+    }
+
+    public ConfigurationProblemException Mismatch(string expected, string actual) => new(PlainText.Of(
+        $"{_directory} has the data of the state machine '{expected}', but this program runs '{actual}'"
+        + (expected == actual ? " with other tables" : "")
+        + $": use {(_lines is [_, var type, ..] ? $"the program with {type}" : MachineNames.ProgramOf(expected))}. "
+        + $"If the directory is mislabeled, write {actual} to {_path}"));
+
+    /// <summary>Records a state machine that has passed <see cref="Require"/>.</summary>
+    /// <param name="machine">The node's state machine.</param>
+    /// <param name="configured">The setting <c>hotstuff.machine</c>.</param>
+    public void Record(IStateMachine machine, string? configured)
+    {
+        var (name, type) = (machine.StateMachineName, machine.GetType());
+        // hotstuff node falls back to the key-value store. Recording that guess could lock out the program that wrote the data.
+        if ((IsUnknown && name is MachineNames.KeyValue && configured is null) || !MachineNames.Fits(Name, name))
+            return;
+        Write(MachineNames.IsBuiltIn(name)
+            ? [name]
+            : [name, $"the class {type.Name} of {type.Assembly.GetName().Name}", .. MachineViews.Of(machine).DeclaredTables]);
+    }
+
+    public void Record(string name) => Write([name]);
+
+    private void Write(string[] lines)
+    {
+        if (lines.SequenceEqual(_lines, StringComparer.Ordinal))
+            return;
+        Directory.CreateDirectory(_directory);
+        ConfigurationFile.Replace(_path, Encoding.UTF8.GetBytes(string.Join('\n', lines)));
+    }
+}

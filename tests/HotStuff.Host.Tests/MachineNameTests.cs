@@ -1,0 +1,145 @@
+using Akka.Configuration;
+using HotStuff.Cluster;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.Typed;
+
+namespace HotStuff.Host.Tests;
+
+/// <summary>Chains and data directories reject the wrong program.</summary>
+public sealed class MachineNameTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+
+    private string Data => _directory.File("data");
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task The_data_of_a_service_rejects_other_programs_and_opens_after_its_class_is_renamed()
+    {
+        await KeygenAsync();
+        await StartAndStopAsync(new Shop());
+
+        var node = await HotStuffProcess.RunAsync(Words("node --genesis @genesis.json --key @replica-0.key --data @data"));
+
+        Assert.Contains("the class Shop of HotStuff.Host.Tests", node.FailedWith(2), StringComparison.Ordinal);
+        await StartAndStopAsync(new RenamedShop());
+    }
+
+    [Fact]
+    public async Task A_named_chain_rejects_another_program_before_it_creates_data()
+    {
+        await KeygenAsync("--machine shop");
+
+        var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new KeyValueStore()));
+
+        Assert.StartsWith("the chain's state machine is 'shop', not 'kv'", problem.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Data));
+    }
+
+    [Theory]
+    [InlineData("shop", "inspect @genesis.json --key-value tables")]
+    [InlineData("shop", "inspect @genesis.json tables")]
+    [InlineData("shop", "audit @ --export @commands")]
+    [InlineData("shop", "provision --key @replica-0.key --out @production")]
+    [InlineData("events", "audit @ --key-value")]
+    public async Task A_command_without_the_right_program_names_it(string machine, string line)
+    {
+        await KeygenAsync($"--machine {machine}");
+
+        var result = await InProcess.RunAsync(Words($"{line} --genesis @genesis.json"));
+
+        Assert.Contains($"the chain's state machine is '{machine}'", result.FailedWith(2), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--machine Shop", "lower-case letters")]
+    [InlineData("--machine shop --typed-format 2", "needs --typed-format 3")]
+    public async Task A_name_that_some_replica_could_not_read_is_rejected(string options, string problem) =>
+        Assert.Contains(problem, (await InProcess.RunAsync(Words($"keygen --out @ {options}"))).FailedWith(2), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_name_is_part_of_the_chain_id()
+    {
+        var terms = KeyGenerator.Create("test", 1).Genesis.Terms;
+
+        Assert.Distinct(((string?[])[null, "a", "b"]).Select(
+            name => GenesisRules.ChainIdOf(terms with { Limits = terms.Limits with { StateMachine = name } })));
+    }
+
+    [Fact]
+    public void A_service_can_choose_a_name_once_but_cannot_take_over_the_data_of_another()
+    {
+        Use(new Shop());
+        Assert.Throws<ConfigurationProblemException>(() => Use(new Library()));
+        Use(new NamedShop());
+        Assert.Throws<ConfigurationProblemException>(() => Use(new Shop()));
+    }
+
+    [Fact]
+    public void A_mistaken_start_on_data_without_a_name_does_not_lock_out_its_program()
+    {
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Data).FullName, "CURRENT"), "");
+
+        Use(new KeyValueStore());
+        Use(new Shop());
+
+        Assert.Throws<ConfigurationProblemException>(() => Use(new KeyValueStore()));
+    }
+
+    [Fact]
+    public void A_built_in_machine_is_recorded_as_version_0_3_0_reads_it()
+    {
+        Use(new KeyValueStore());
+
+        Assert.Equal("kv", File.ReadAllText(Path.Combine(Data, "machine")));
+    }
+
+    private void Use(IStateMachine machine)
+    {
+        var file = new MachineFile(Data);
+        file.Require(machine);
+        file.Record(machine, configured: null);
+    }
+
+    /// <summary>A word that begins with @ is a path in the test's folder.</summary>
+    private string[] Words(string line) =>
+        [.. line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(word => word[0] == '@' ? _directory.File(word[1..]) : word)];
+
+    private async Task KeygenAsync(string options = "") =>
+        (await InProcess.RunAsync(Words($"keygen --replicas 1 --base-port {FreePorts.BasePort(1)} --out @ {options}"))).Succeeded();
+
+    private async Task StartAndStopAsync(IStateMachine machine)
+    {
+        var genesis = Genesis.Load(_directory.File("genesis.json"));
+        using var signer = ReplicaKeyFile.Load(_directory.File("replica-0.key"), genesis);
+        var settings = NodeSettings.From(ConfigurationFactory
+            .ParseString("hotstuff { durability = os, ops.enabled = off, log-level = off }").WithFallback(NodeConfiguration.Reference));
+        await (await ReplicaNode.StartAsync(settings with { DataDirectory = Data }, genesis, signer, machine)).StopAsync();
+    }
+
+    public sealed record Count : ICommand<int>;
+
+    public class Shop : TypedStateMachine
+    {
+        private readonly Table<int, int> _items = new("items");
+
+        public int Apply(Count command) => _items.Count;
+    }
+
+    public sealed class RenamedShop : Shop;
+
+    public sealed class NamedShop : Shop
+    {
+        public override string StateMachineName => "shop";
+    }
+
+    public sealed class Library : TypedStateMachine
+    {
+        private readonly Table<int, int> _books = new("books");
+
+        public int Apply(Count command) => _books.Count;
+    }
+}

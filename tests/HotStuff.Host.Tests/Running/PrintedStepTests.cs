@@ -1,0 +1,100 @@
+using System.Diagnostics;
+
+namespace HotStuff.Host.Tests.Running;
+
+/// <summary>Pastes each next step that a command prints into a shell. Commands find their files in the current folder.</summary>
+[Trait("Run", "long")]
+public sealed class PrintedStepTests
+{
+    // says TEXT COMMAND and fails TEXT COMMAND leave the output in $said. step PATTERN prints the part of it that matches.
+    private const string Prelude = """
+        set -eux
+        trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT
+        export HOTSTUFF__OPS__ENABLED=off HOTSTUFF__HTTP__ENABLED=off
+        says() { said=$("${@:2}"); grep -q -- "$1" <<< "$said"; }
+        fails() { if said=$("${@:2}" 2>&1); then return 1; fi; grep -q -- "$1" <<< "$said"; }
+        step() { grep -o -- "$1" <<< "$said" || echo false; }
+        started() { until (: < /dev/tcp/127.0.0.1/$((PORT + 400))) 2> /dev/null; do kill -0 $!; sleep 0.2; done; }
+        """;
+
+    [PlatformFact(Needs.Linux)]
+    public Task An_owner_follows_the_steps_from_the_founding_and_sees_its_name_in_refusals_receipts_and_exports() => RunAsync("""
+        hotstuff member create alpha --host 127.0.0.1 --authority --base-port $PORT
+        says next hotstuff member assemble alpha.member.json --chain shared --machine kv --out "alpha's chain.json"
+        eval "$(step 'hotstuff member check.*')"
+        mkdir -p archive/r0
+        says next hotstuff provision --genesis alpha*chain.json --key replica-0.key --authority authority.key --signers \
+          --archive "$PWD/archive" --out 'my site'
+        eval "$(step '(cd .*') &"
+        started
+        cd 'my site/operator'
+
+        says paused hotstuff pbm hotstuff pause
+        hotstuff pbm 127.0.0.1:$((PORT + 400)) $(step 'hotstuff resume')
+        hotstuff kv put a text
+        fails number hotstuff kv incr a --receipt receipt.json
+        says 'signed by  r0 (alpha)' hotstuff verify receipt.json
+        session=$(step '\b[0-9a-f]\{32\}\b')
+        says "alpha  *client .* $session " hotstuff pbm inspect refusals -w alpha/client
+
+        hotstuff member create beta --host 127.0.0.1 --base-port $((PORT + 1))
+        says joins hotstuff epoch draft --add-member beta.member.json --as-observers --out 'with beta.json'
+        eval "$(step 'hotstuff member check.*')"
+        kill $!; wait $!
+        says "\"session\":\"$session\",\"member\":\"alpha\"" hotstuff audit ../../archive/r0 --export -
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task The_steps_after_a_draft_and_after_a_restore_work_with_a_genesis_file_in_another_folder() => RunAsync("""
+        hotstuff keygen --replicas 1 --signatures bls --machine kv --base-port $PORT --out 'my chain'
+        cd 'my chain'
+        hotstuff node --key replica-0.key --data lost &
+        started
+        hotstuff kv put a 1
+        hotstuff kv put b 2
+        hotstuff backup ../monday.backup
+        says 'for more rows' hotstuff inspect ../monday.backup rows entries -n 1
+        says '^b  *2' hotstuff inspect ../monday.backup rows entries -n 1 $(step '-c .*')
+        says operator hotstuff epoch draft --distributed --out 'new keys.json'
+        eval "$(step 'hotstuff keygen.*')"
+        kill $!; wait $!
+        rm 'new keys.json' replica-0.key.next
+        fails "state machine is 'kv'" hotstuff restore ../monday.backup --data data --lost-chain --machine events
+
+        cd ..
+        says approve hotstuff restore monday.backup --genesis 'my chain/genesis.json' --data data --lost-chain
+        grep -x kv data/machine
+        hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
+        started
+        eval "$(step 'hotstuff epoch salvage.*')"
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task The_advised_local_cluster_stays_the_default_beside_a_genesis_file() => RunAsync("""
+        mkdir 'my trial' && cd 'my trial'
+        trap 'hotstuff down' EXIT
+        fails 'no cluster' hotstuff status
+        eval "$(step 'hotstuff up.*') --replicas 1 --base-port $PORT"
+        echo 'not read' > genesis.json
+        hotstuff kv put a 1
+        hotstuff backup monday.backup
+        fails 'does not understand' hotstuff inspect monday.backup --genesis local/genesis.json --machine events --export rows
+        """);
+
+    private static async Task RunAsync(string script)
+    {
+        using var directory = new TemporaryDirectory();
+        var start = new ProcessStartInfo("bash", ["-c", $"{Prelude}\n{script}"])
+        {
+            WorkingDirectory = directory.Path,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment["PATH"] = $"{HotStuffProcess.Folder}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PORT"] = $"{FreePorts.BasePort(2)}";
+        using var shell = TestProcess.Start(start);
+        var (output, error) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
+        await shell.WaitForExitAsync().Soon();
+        new ProcessResult(shell.ExitCode, await output.Soon(), await error.Soon()).Succeeded();
+    }
+}
