@@ -6,45 +6,27 @@ namespace HotStuff.Persistence.Tests;
 public sealed class EventStoreTests
 {
     [Fact]
-    public void Random_and_damaged_requests_throw_nothing_and_run_alike_twice()
+    public async Task Random_and_damaged_requests_throw_nothing_and_run_alike_twice()
     {
-        var (random, operations, succeeded) = (new Random(6), Enum.GetValues<EventOperation>(), new HashSet<EventOperation>());
-        IStateMachine machine = new RunTwice(() => new EventStore());
+        var (requests, succeeded) = (new RandomRequests(6), new HashSet<EventOperation>());
+        var chain = new InMemoryClient(new RunTwice(() => new EventStore()));
         for (var step = 1; step < 20_000; step++)
         {
             // RunTwice copies the state for each command, so only the first steps use it.
-            machine = step % 500 == 0 ? new EventStore() : machine;
-            var operation = operations[random.Next(operations.Length)];
-            var bytes = Fill(Request(operation, Text()), operation switch
-            {
-                EventOperation.End or EventOperation.Snapshots or EventOperation.Download or EventOperation.Delete => "n",
-                EventOperation.Page or EventOperation.Rewind or EventOperation.Growth => "nnn",
-                EventOperation.Upload or EventOperation.DeleteSnapshot => "nt",
-                EventOperation.Append => "tntne",
-                EventOperation.SaveSnapshot => "nntnt",
-                EventOperation.Acquire => "tnn",
-                EventOperation.Lease => "",
-                _ => "t",
-            }).Span.ToArray();
-            if (step % 3 == 0)
-                random.NextBytes(bytes.AsSpan(random.Next(bytes.Length)));
-            bytes = step % 7 == 0 ? bytes[..random.Next(bytes.Length)] : bytes;
-
-            if (Apply(machine, bytes, step * 5000) == EventStatus.Ok | Query(machine, bytes)[0] == (byte)EventStatus.Ok)
+            chain = step % 500 == 0 ? new InMemoryClient(new EventStore()) : chain;
+            var (operation, bytes) = requests.Next();
+            byte[] statuses = [(await chain.ReadAsync(bytes)).Result.Span[0], (await chain.QueryAsync(bytes)).Result.Span[0]];
+            if (statuses.Contains((byte)EventStatus.Ok))
                 succeeded.Add(operation);
         }
 
-        Assert.Equal(operations, succeeded.Order());
-
-        string Text() => random.GetItems<string>(["", "a", "a", "a", "b", new string('c', 512)], 1)[0];
-
-        WireWriter Fill(WireWriter writer, string fields) => fields.Aggregate(writer, (to, kind) => kind switch
-        {
-            'n' => to.Number(random.GetItems<long>([0, 0, 0, 0, 1, 1, 2, 3, long.MaxValue - 1, long.MaxValue], 1)[0]),
-            't' => to.Text(Text()),
-            _ => to.Bytes(Fill(new(), "n").Tags([Text(), Text()]).Text(Text()).Span),
-        });
+        Assert.Equal(RandomRequests.Operations, succeeded.Order());
     }
+
+    // The digest comes from RandomRequests.cs, compiled against the libraries of 0.3.0.
+    [Fact]
+    public void Before_typed_format_3_all_requests_have_the_results_and_effects_of_the_last_release() =>
+        Assert.Equal("460EE7A25F037202255CAF8AB8FFA1C7B8D20D133644157E0B41131520973B34", new RandomRequests(7).Digest());
 
     [Theory]
     [InlineData("mine", ClientRights.Read, "", "shop", true, false)]

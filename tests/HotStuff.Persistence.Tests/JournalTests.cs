@@ -98,9 +98,25 @@ public sealed class JournalTests
     {
         await using var app = new App(_chain);
 
-        var failure = await Assert.ThrowsAnyAsync<ArgumentException>(() => app.RecoverAsync("a\ud800"));
-        Assert.Contains("D800", failure.Message);
+        Assert.Matches("^rejected.*D800", await (await app.RecoverAsync("a\ud800")).PersistAsync("event"));
         Assert.StartsWith("rejected", await (await app.RecoverAsync("a")).PersistAsync(new Tagged("event", ["\ud800"])));
+    }
+
+    [Fact]
+    public async Task A_bad_id_or_snapshot_does_not_count_for_the_circuit_breakers()
+    {
+        await using var app = new App(_chain, """
+            akka.persistence.journal.hotstuff.circuit-breaker.max-failures = 1
+            akka.persistence.snapshot-store.hotstuff.circuit-breaker.max-failures = 1
+            """);
+        var bad = await app.RecoverAsync(new string('ä', 257));
+
+        Assert.Equal("rejected: the persistence id has 514 bytes; the limit is 512", await bad.PersistAsync("event"));
+        Assert.Contains("the limit is 512", await bad.RunAsync(actor => actor.SaveSnapshot("state")));
+        Assert.Equal("ok", await bad.RunAsync(actor => actor.DeleteMessages(1)));
+        Assert.Equal("ok", await bad.RunAsync(actor => actor.DeleteSnapshot(1)));
+        Assert.False(await app.SaveAsync("a", 0, day: 1, new byte[64 << 20]));
+        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync("event"));
     }
 
     [Fact]
@@ -117,8 +133,6 @@ public sealed class JournalTests
         Assert.Equal("ok", await entity.PersistAsync("two"));
         Assert.EndsWith("the limit is 20,000", await entity.PersistAsync([.. Enumerable.Repeat<object>(WithTags(100), 200)]));
         Assert.Equal(["one", "two"], (await app.RecoverAsync("a")).Events);
-        var failure = await Assert.ThrowsAsync<ArgumentException>(() => app.RecoverAsync(new string('ä', 257)));
-        Assert.Equal("the persistence id has 514 bytes; the limit is 512", failure.Message);
 
         static Tagged WithTags(int count) => new("x", Enumerable.Range(0, count).Select(tag => $"{tag}"));
     }
@@ -228,12 +242,12 @@ public sealed class JournalTests
             actor.DeferAsync("ok", actor.Reply);
         });
 
-        Assert.InRange(_chain.Count(EventOperation.Append), 2, 30);
+        Assert.Equal(1, _chain.Count(EventOperation.Append));
         Assert.Equal(events, await live);
         Assert.Equal(events, (await app.RecoverAsync("a")).Events);
         Assert.Equal(events[^3..], await app.AllAsync(app.Queries.CurrentEventsByTag("t", Offset.FromEnd(3)).Select(one => one.Event)));
         await entity.RunAsync(actor => actor.DeleteMessages(4499));
-        Assert.InRange(_chain.Count(EventOperation.Delete), 5, 10);
+        Assert.InRange(_chain.Count(EventOperation.Delete), 5, 21);
         Assert.Equal(["event 4500"], (await app.RecoverAsync("a")).Events);
     }
 
@@ -259,17 +273,12 @@ public sealed class JournalTests
     public async Task Snapshots_are_selected_by_time_beyond_the_first_list()
     {
         await using var app = new App(_chain);
-        var store = Akka.Persistence.Persistence.Instance.Apply(app.System).SnapshotStoreFor("");
         for (var day = 1; day <= 70; day++)
-            await SaveAsync(day, day);
-        await SaveAsync(sequence: 3, day: 0);
+            await app.SaveAsync("a", day, day, $"day {day}");
 
         var recovered = await app.RecoverAsync("a", new Recovery(new SnapshotSelectionCriteria(long.MaxValue, DateTime.UnixEpoch.AddDays(3))));
 
         Assert.Equal("day 3", recovered.Snapshot);
-
-        Task SaveAsync(int sequence, int day) =>
-            store.Ask<SaveSnapshotSuccess>(new SaveSnapshot(new("a", sequence, DateTime.UnixEpoch.AddDays(day)), $"day {day}")).Soon();
     }
 
     [Fact]

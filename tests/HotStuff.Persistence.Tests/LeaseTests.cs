@@ -50,6 +50,58 @@ public sealed class LeaseTests
         Assert.True(await second.Acquire());
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Calls_take_effect_in_their_order_although_the_first_is_slow(int format)
+    {
+        _chain.TypedFormat = format;
+        var (link, resume) = (new Tap(_chain), new TaskCompletionSource());
+        await using var app = new App(link, clock: _clock);
+        var (mine, other) = (app.Lease("mine"), app.Lease("other"));
+        link.Before = operation => operation == EventOperation.Acquire ? resume.Task : Task.CompletedTask;
+
+        var calls = Task.WhenAll(mine.Acquire(), mine.Release());
+        resume.SetResult();
+        await calls.Soon();
+
+        Assert.True(await other.Acquire());
+    }
+
+    [Theory]
+    [InlineData(2, 5)]
+    [InlineData(3, 0)]
+    public Task An_acquire_that_runs_after_its_release_does_not_keep_the_lease(int format, int seconds) => Task.Run(async () =>
+    {
+        _chain.TypedFormat = format;
+        var link = new Tap(_chain);
+        await using var app = new App(link, clock: _clock);
+        Assert.True(await app.Lease("mine").Acquire() && await app.Lease("mine").Release());
+
+        await _chain.SubmitAsync(link.Requests.Single(request => request.Operation == EventOperation.Acquire).Bytes);
+        Advance(seconds);
+
+        Assert.True(await app.Lease("other").Acquire());
+    });
+
+    [Theory]
+    [InlineData(CallerKind.Scheduler)]
+    [InlineData(CallerKind.Context)]
+    public async Task A_lease_that_a_stopped_actor_has_used_serves_others_and_is_renewed(CallerKind kind)
+    {
+        var resume = new TaskCompletionSource();
+        var link = new Tap(_chain) { Before = _ => resume.Task };
+        await using var app = new App(link, clock: _clock);
+
+        var calls = StoppedCaller.Start(kind, () => Task.WhenAll(app.Lease("job").Acquire(), app.Lease("job").Release()));
+        resume.SetResult();
+        await calls.Soon();
+
+        Assert.True(await app.Lease("job").Acquire().Soon());
+        Advance(5);
+        await Eventually.Holds(() => link.Count(EventOperation.Renew) == 1);
+    }
+
     // Without a synchronization context, continuations run inside Advance, so that virtual time cannot outrun them.
     [Fact]
     public Task Renewals_keep_a_lease_and_holders_never_overlap_while_replicas_pause() => Task.Run(async () =>

@@ -29,6 +29,10 @@ internal sealed class App : IAsyncDisposable
 
     public HotStuffReadJournal Queries => System.ReadJournalFor<HotStuffReadJournal>(HotStuffReadJournal.Identifier);
 
+    public IActorRef Journal => Akka.Persistence.Persistence.Instance.Apply(System).JournalFor("");
+
+    public IActorRef Snapshots => Akka.Persistence.Persistence.Instance.Apply(System).SnapshotStoreFor("");
+
     public static App Of(string genesisFile, string settings = "") =>
         new(null, $"akka.persistence.hotstuff.genesis-file = \"{genesisFile.Replace('\\', '/')}\"\n{settings}");
 
@@ -40,6 +44,10 @@ internal sealed class App : IAsyncDisposable
         System.ActorOf(Props.Create<EntityActor>(id, recovery ?? Recovery.Default, recovered));
         return await recovered.Task.Soon();
     }
+
+    /// <summary>Saves a snapshot as a node whose clock shows that day, and returns whether it was acknowledged.</summary>
+    public async Task<bool> SaveAsync(string id, long sequence, int day, object state) =>
+        await Snapshots.Ask(new SaveSnapshot(new(id, sequence, DateTime.UnixEpoch.AddDays(day)), state)).Soon() is SaveSnapshotSuccess;
 
     public async Task<PersistenceHealthStatus> HealthAsync() =>
         (await Akka.Persistence.Persistence.Instance.Apply(System).CheckJournalHealthAsync("").Soon()).Status;

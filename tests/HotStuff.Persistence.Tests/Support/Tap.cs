@@ -14,6 +14,11 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
 
     public Func<EventOperation, Task> After { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Decides when, and how often, a command or query executes. The caller gets the last response.</summary>
+    public Func<EventOperation, Func<Task<EventStatus>>, Task> Route { get; set; } = (_, execute) => execute();
+
+    public int MaxCommandBytes => Chain.MaxCommandBytes;
+
     public ClientStatistics Statistics => Chain.Statistics;
 
     public int Count(EventOperation operation) => Requests.Count(request => request.Operation == operation);
@@ -23,7 +28,7 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
         var (operation, before, after) = ((EventOperation)command.Span[0], Before, After);
         Requests.Enqueue((operation, command));
         await before(operation);
-        var result = await Chain.ReadAsync(command, CancellationToken.None);
+        var result = await RouteAsync(command, () => Chain.ReadAsync(command, CancellationToken.None), response => response.Result);
         await after(operation);
         return result;
     }
@@ -34,7 +39,7 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default)
     {
         Requests.Enqueue(((EventOperation)query.Span[0], query));
-        return Chain.QueryAsync(query, atLeast, cancellationToken);
+        return RouteAsync(query, () => Chain.QueryAsync(query, atLeast, cancellationToken), response => response.Result);
     }
 
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
@@ -48,4 +53,28 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
         throw new NotSupportedException();
 
     public ValueTask DisposeAsync() => Chain.DisposeAsync();
+
+    /// <summary>Runs <paramref name="action"/> once, between the execution and the response of the next such request.</summary>
+    public void Interrupt(EventOperation at, Func<Task> action, bool isRetried = false)
+    {
+        var usual = Route;
+        Route = async (operation, execute) =>
+        {
+            await execute();
+            if (operation != at)
+                return;
+            Route = usual;
+            await action();
+            if (isRetried)
+                await execute();
+        };
+    }
+
+    private async Task<T> RouteAsync<T>(ReadOnlyMemory<byte> request, Func<Task<T>> execute, Func<T, ReadOnlyMemory<byte>> bytesOf)
+        where T : struct
+    {
+        T response = default;
+        await Route((EventOperation)request.Span[0], async () => (EventStatus)bytesOf(response = await execute()).Span[0]);
+        return response;
+    }
 }

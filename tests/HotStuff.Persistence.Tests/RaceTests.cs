@@ -1,0 +1,169 @@
+using System.Buffers;
+using Akka.Streams.Dsl;
+
+namespace HotStuff.Persistence.Tests;
+
+/// <summary>Something happens between two requests of one call. The numbers 2 and 3 are typed formats.</summary>
+public sealed class RaceTests : IAsyncLifetime
+{
+    // One command deletes 20 of these events.
+    private static readonly object[] Bulky = [.. Enumerable.Repeat(new Tagged("x", Enumerable.Range(0, 100).Select(tag => $"{tag}")), 50)];
+
+    private readonly EventStore _store = new();
+    private readonly ManualTime _clock = new();
+    private readonly InMemoryClient _chain;
+    private readonly Tap _link;
+    private readonly App _app;
+    private readonly App _other;
+
+    public RaceTests()
+    {
+        _chain = new InMemoryClient(_store);
+        _link = new Tap(_chain);
+        (_app, _other) = (new App(_link, clock: _clock), new App(_chain));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => Task.WhenAll(_app.DisposeAsync().AsTask(), _other.DisposeAsync().AsTask());
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task The_snapshot_that_was_saved_last_wins_over_a_clock_that_was_ahead_and_over_a_delayed_copy(int format)
+    {
+        _chain.TypedFormat = format;
+        Assert.True(await _app.SaveAsync("a", 0, day: 9, "first") && await _other.SaveAsync("a", 0, day: 1, "last"));
+
+        foreach (var (_, command) in _link.Requests)
+            await _chain.SubmitAsync(command);
+
+        Assert.Equal("last", (await _app.RecoverAsync("a")).Snapshot);
+        Assert.Equal(format == 2 ? 1 : 0, _link.Count(EventOperation.SaveSnapshot));
+    }
+
+    [Fact]
+    public async Task An_overtaken_save_fails_spares_the_acknowledged_snapshot_and_leaves_no_parts()
+    {
+        _link.Interrupt(EventOperation.Upload, () => _other.SaveAsync("a", 0, day: 1, "last"));
+
+        Assert.False(await _app.SaveAsync("a", 0, day: 9, new byte[100_000]));
+
+        Assert.Equal("last", (await _app.RecoverAsync("a")).Snapshot);
+        Assert.InRange(StoredBytes(), 0, 1000);
+    }
+
+    [Theory]
+    [InlineData(2, "Snapshots")]
+    [InlineData(2, "Page")]
+    [InlineData(3, "Snapshots")]
+    [InlineData(3, "End")]
+    [InlineData(3, "Page")]
+    public async Task A_recovery_fails_if_another_actor_replaces_its_events_by_a_snapshot(int format, string after)
+    {
+        _chain.TypedFormat = format;
+        var old = await _other.RecoverAsync("a");
+        await old.PersistAsync(new byte[300_000], "on the second page");
+        _link.Interrupt(Enum.Parse<EventOperation>(after), async () =>
+        {
+            await old.RunAsync(actor => actor.SaveSnapshot("both"));
+            await old.RunAsync(actor => actor.DeleteMessages(2));
+        });
+
+        Assert.Contains("were deleted", (await Assert.ThrowsAsync<InvalidOperationException>(() => _app.RecoverAsync("a"))).Message);
+        Assert.Equal("both", (await _app.RecoverAsync("a")).Snapshot);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_recovery_waits_for_a_deletion_in_flight_but_a_write_does_not(int format)
+    {
+        _chain.TypedFormat = format;
+        var (entity, resume) = (await _app.RecoverAsync("a"), new TaskCompletionSource());
+        await entity.PersistAsync(Bulky);
+        _link.Interrupt(EventOperation.Delete, () => resume.Task);
+        _ = entity.RunAsync(actor => actor.DeleteMessages(50));
+        Assert.Equal("ok", await entity.PersistAsync("kept"));
+
+        var firstReply = _app.Journal.Ask<object>(asker => new ReplayMessages(1, 99, 99, "a", asker), Eventually.Deadline, CancellationToken.None);
+        await _app.RecoverAsync("b");
+        resume.SetResult();
+
+        Assert.Equal("kept", Assert.IsType<ReplayedMessage>(await firstReply).Persistent.Payload);
+    }
+
+    [Fact]
+    public async Task An_interrupted_deletion_hides_its_whole_range_and_the_next_one_frees_the_storage()
+    {
+        var entity = await _app.RecoverAsync("a");
+        await entity.PersistAsync(Bulky);
+        _link.Interrupt(EventOperation.Delete, () => throw new IOException("cut off"));
+
+        Assert.Contains("cut off", await entity.RunAsync(actor => actor.DeleteMessages(50)));
+
+        Assert.Empty((await _other.RecoverAsync("a")).Events);
+        Assert.Empty(await _other.AllAsync(_other.Queries.CurrentEventsByTag("7", null)));
+        await entity.RunAsync(actor => actor.DeleteMessages(1));
+        Assert.InRange(StoredBytes(), 0, 1000);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public async Task A_retried_write_that_was_stored_succeeds_although_another_actor_has_written_since(int length)
+    {
+        var entity = await _app.RecoverAsync("a");
+        _link.Interrupt(EventOperation.Append, async () => await (await _other.RecoverAsync("a")).PersistAsync("next"), isRetried: true);
+
+        Assert.Equal("ok", await entity.PersistAsync(new byte[length]));
+        Assert.StartsWith("failed: another actor", await entity.PersistAsync("next"));
+    }
+
+    [Fact]
+    public async Task A_bounded_query_completes_if_its_last_event_is_deleted_before_it_is_seen()
+    {
+        var (entity, resume) = (await _other.RecoverAsync("a"), new TaskCompletionSource());
+        await entity.PersistAsync("seen");
+        _link.Interrupt(EventOperation.Growth, () => resume.Task);
+        var live = _app.Follow(_app.Queries.EventsByPersistenceId("a", 1, 2));
+        await live.ReadAsync().Soon();
+        await Eventually.Holds(() => _link.Count(EventOperation.Growth) > 0);
+
+        await entity.PersistAsync("missed");
+        await entity.RunAsync(actor => actor.DeleteMessages(2));
+        resume.SetResult();
+        _clock.Advance(TimeSpan.FromSeconds(2));
+
+        await live.Completion.Soon();
+    }
+
+    [Fact]
+    public async Task Every_query_fails_for_an_offset_beyond_the_end()
+    {
+        await (await _app.RecoverAsync("a")).PersistAsync("event");
+        var (queries, ahead) = (_app.Queries, Offset.Sequence(2));
+        Source<EventEnvelope, Akka.NotUsed>[] sources =
+            [queries.CurrentAllEvents(ahead), queries.CurrentEventsByTag("t", ahead), queries.AllEvents(ahead), queries.EventsByTag("t", ahead)];
+
+        foreach (var source in sources)
+            Assert.Contains("offset 2 is beyond the last offset 1", (await Assert.ThrowsAnyAsync<Exception>(() => _app.AllAsync(source))).Message);
+        Assert.Empty(await _app.AllAsync(queries.CurrentAllEvents(Offset.Sequence(1))));
+    }
+
+    [Fact]
+    public async Task A_current_query_fails_if_the_chain_is_restored_meanwhile()
+    {
+        await (await _app.RecoverAsync("a")).PersistAsync("event");
+        _link.Interrupt(EventOperation.Page, () => Task.Run(StoreClient.Of(_app.System).NoteRestore));
+
+        Assert.Contains("restored", (await Assert.ThrowsAnyAsync<Exception>(() => _app.AllAsync(_app.Queries.CurrentAllEvents(null)))).Message);
+    }
+
+    private int StoredBytes()
+    {
+        var state = new ArrayBufferWriter<byte>();
+        _store.Snapshot(state);
+        return state.WrittenCount;
+    }
+}
