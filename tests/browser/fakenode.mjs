@@ -25,6 +25,8 @@ export class FakeNode {
     this.isIdle = false;
     this.isMember = true;
     this.epoch = 0;
+    /** The member of each replica, on a chain with several owners. */
+    this.owners = [];
   }
 
   /** Wakes an idle cluster for the four views that commit one command. */
@@ -166,7 +168,7 @@ export class FakeNode {
       timeouts: replica.timeouts, commands: replica.commands, blocks: replica.blocks, version: '0.1.0', uptimeS: 83, cpuS: 4.2, rssMb: 91, checkpoint: 1000, oldest: 500, evidence: 1, paused: false,
       ready: true, members: this.replicas.filter(() => this.isMember).map(({ id, isUp }) => `akka.tcp://ops@127.0.0.1:405${3 + id} | [replica, r${id}] | up | ${isUp ? 'reachable' : 'unreachable'} | 0.1.0`), refusals: { stale: 12, conflictingProposal: 1 },
       epoch: this.epoch, rulesVersion: 2, latestRulesVersion: 3, service: { name: 'Ledger', requests: { Pay: { ok: 1200, refused: 3, tooLate: 1 } } },
-      health: { verdict, tolerates: Math.max(0, spare), problem: null, replicas: this.replicas.map(({ id, isUp }) => ({ id, state: isUp ? 'working' : 'disconnected' })) },
+      health: { verdict, tolerates: Math.max(0, spare), problem: null, replicas: this.replicas.map(({ id, isUp }) => ({ id, state: isUp ? 'working' : 'disconnected', silentS: isUp ? 0 : 75 })) },
     };
   }
 
@@ -196,7 +198,7 @@ export class FakeNode {
       this.#send('blocks', this.#blocks());
       response.on('close', () => this.clients.delete(response));
     } else if (pathname === '/api/v1/cluster') {
-      json({ chain: 'settlement', epoch: this.epoch, protocol: 'chained', signatures: 'ed25519', leaders: 'round-robin', self: 0, n: this.n, f: (this.n - 1) / 3 | 0, quorum: this.#quorum, replicas: this.replicas.map(({ id }) => ({ id, host: '127.0.0.1', ports: {} })) });
+      json({ chain: 'settlement', epoch: this.epoch, protocol: 'chained', signatures: 'ed25519', leaders: 'round-robin', self: 0, n: this.n, f: (this.n - 1) / 3 | 0, quorum: this.#quorum, replicas: this.replicas.map(({ id }) => ({ id, host: '127.0.0.1', ports: {}, member: this.owners[id] ?? null })) });
     } else if (pathname === '/api/v1/evidence') {
       json([{ culprit: 3, view: 17, kind: 'two votes', text: 'r3 voted for two blocks in view 17' }]);
     } else {

@@ -50,11 +50,39 @@ test('forged reports of other replicas change neither the verdict nor the height
   });
 });
 
-test('without a management cluster, the page says why other replicas have no reports', { skip }, async () => {
-  await watch({ isMember: false }, async (page) => {
-    await says(page, '#unreported', /no reports from r1, r2 and r3, because r0 is not in a management cluster/);
-    await says(page, '#replicas', /r3workingno reports/);
-    await says(page, '#verdict', /^Healthy$/);
+const OWNER = { isMember: false, owners: ['alpha', 'beta', '<b>delta', 'gamma'] };
+
+test('an owner sees what its replica knows of each member on the first screen, and no empty lanes', { skip }, async () => {
+  await watch(OWNER, async (page, node) => {
+    await says(page, '#replicas', /r0 \(alpha\)workingthis node.*r1 \(beta\)workingnowheight 1127.0.0.1r2 \(<b>delta\)/);
+    node.kill(3);
+    await says(page, '#health', /Degraded.*\s+.*r3 \(gamma\) is not connected/);
+    await says(page, '#replicas', /r3 \(gamma\)not connected1 min 15 s ago/);
+    const lanes = await page.locator('#lanes').boundingBox();
+    assert.ok(lanes.height < 200 && lanes.y + lanes.height < 800, JSON.stringify(lanes));
+
+    node.isMember = true;
+    await page.waitForFunction(() => document.getElementById('lanes').clientHeight > 300);
+  });
+});
+
+test('the charts are blank while the page was not watching, and do not pile that time up afterwards', { skip }, async () => {
+  await watch(OWNER, async (page) => {
+    const commands = await page.evaluate(async () => {
+      const metrics = new (await import('/metrics.js')).Metrics(1000, 600, false);
+      for (const [at, total] of [[1100, 500], [1200, 505], [3100, 900], [3200, 907]]) metrics.frame({ replica: 0, at, span: 100, commands: total, timeouts: 0, views: 0 });
+      return metrics.upTo(3200, 4).map((bucket) => bucket.commands);
+    });
+    assert.deepEqual(commands, [null, 5, null, 7]);
+  });
+});
+
+test('an owner is told that the next leader lost the votes, and not that a working leader proposed nothing', { skip }, async () => {
+  await watch(OWNER, async (page, node) => {
+    await says(page, '#state', /^live$/);
+    node.kill(3);
+    node.command();
+    await says(page, '#events', /in view 6: its votes went to r3 \(gamma\)/);
   });
 });
 

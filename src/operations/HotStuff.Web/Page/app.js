@@ -8,6 +8,7 @@ import { Figures } from './figures.js';
 import { Lanes } from './lanes.js';
 import { Legend } from './legend.js';
 import { Palette } from './palette.js';
+import { Replicas } from './replicas.js';
 import { Tables } from './tables.js';
 import { prepareTheme } from './theme.js';
 import { Tooltip } from './tooltip.js';
@@ -42,7 +43,8 @@ export class App {
     this.controls = new Controls(player, narration);
     this.caption = new Caption(byId('caption'), byId('voice'), narration, metrics, player);
     this.figures = new Figures(history, metrics, player);
-    this.tables = new Tables(history, narration, player);
+    this.tables = new Tables(narration, player);
+    this.replicas = new Replicas(history, player);
     this.chain = new Chain(byId('chain'), byId('chain-rows'), this.palette);
     this.legend = new Legend(byId('marks'), byId('states'), this.palette);
     this.charts = {
@@ -104,12 +106,13 @@ export class App {
   #refresh() {
     this.figures.update();
     this.controls.update();
+    this.replicas.update();
     this.tables.update();
     this.chain.show(this.player.follows && this.nodeBlocks ? this.nodeBlocks : this.blocks.at(this.player.head, BLOCKS));
     const buckets = this.metrics.upTo(this.player.head, POINTS);
     const { width } = this.metrics;
     const span = POINTS * width;
-    this.charts.rate.show(buckets.map(({ commands }) => (1000 * commands) / width), span);
+    this.charts.rate.show(buckets.map(({ commands }) => (commands === null ? null : (1000 * commands) / width)), span);
     this.charts.views.show(buckets.map(({ longest }) => longest), span);
     this.charts.timeouts.show(buckets.map(({ timeouts }) => timeouts), span);
   }

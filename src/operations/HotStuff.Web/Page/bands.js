@@ -1,4 +1,4 @@
-import { nameOf } from './words.js';
+import { idOf } from './words.js';
 
 const LABEL = 58;
 const NUMBER = 22;
@@ -142,7 +142,7 @@ function drawMany({ g, palette, lane }, start, end, top, views) {
 
 function drawLabel({ g, palette, lane }, start, end, top, view, leader, own) {
   const room = end - start;
-  const text = room > LABEL && own ? `${view} · leads` : room > LABEL ? `${view} · ${nameOf(leader)}` : String(view);
+  const text = room > LABEL && own ? `${view} · leads` : room > LABEL ? `${view} · ${idOf(leader)}` : String(view);
   g.font = own ? '700 10px system-ui, sans-serif' : '10px system-ui, sans-serif';
   if (lane < 40 || g.measureText(text).width > room - 6) return;
   g.fillStyle = palette.text;

@@ -1,7 +1,7 @@
 import { STATES } from './blocks.js';
 import { compact } from './charts.js';
 import { drawn, element } from './element.js';
-import { nameOf, short } from './words.js';
+import { idOf, nameOf, short } from './words.js';
 
 const BOX = { width: 106, height: 58, gap: 30, rise: 74 };
 const TOP = 16;
@@ -72,7 +72,7 @@ export class Chain {
       drawn('rect', { width: BOX.width, height: BOX.height, rx: 7, class: 'body' }),
       drawn('rect', { width: 6, height: BOX.height - 14, x: 6, y: 7, rx: 3, fill: colour }),
       drawn('text', { x: 18, y: 18, class: 'strong' }, `view ${block.view}`),
-      drawn('text', { x: 18, y: 34 }, `${block.proposer == null ? '' : nameOf(block.proposer)} ${short(block.id)}`),
+      drawn('text', { x: 18, y: 34 }, `${block.proposer == null ? '' : idOf(block.proposer)} ${short(block.id)}`),
       drawn('text', { x: 18, y: 49 }, load(block)),
       drawn('text', { x: BOX.width - 8, y: 49, 'text-anchor': 'end', class: 'sign' }, SIGNS[block.state] ?? ''),
     );

@@ -41,6 +41,21 @@ export function setText(node, text) {
   if (node.textContent !== wanted) node.textContent = wanted;
 }
 
+const shown = new Map();
+
+/** Rebuilds the children of the element with an id, but only if the items have changed. */
+export function setItems(id, items, build) {
+  const now = JSON.stringify(items);
+  if (shown.get(id) === now) return;
+  shown.set(id, now);
+  byId(id).replaceChildren(...items.map(build));
+}
+
+/** Fills the body of a table. The first cell of each row is its heading. */
+export function setRows(id, rows) {
+  setItems(id, rows, ([first, ...rest]) => element('tr', {}, element('th', { scope: 'row' }, String(first ?? '')), ...rest.map((cell) => element('td', {}, String(cell ?? '')))));
+}
+
 function furnish(made, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== null && value !== false) made.setAttribute(name, value === true ? '' : String(value));

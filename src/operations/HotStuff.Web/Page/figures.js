@@ -36,7 +36,7 @@ export class Figures {
     setText(byId('view'), ahead ? number(ahead.view) : '–');
     setText(byId('height'), ahead ? number(Math.max(...present.map((lane) => lane.frames.lastTo(head).committed))) : '–');
     const rate = this.metrics.rates(head, Math.max(1, Math.round((this.player.isLive ? 2_000 : 10 * this.metrics.width) / this.metrics.width)));
-    setText(byId('rate'), ahead ? compact(rate.commands) : '–');
+    setText(byId('rate'), ahead && rate.commands !== null ? compact(rate.commands) : '–');
     const quiet = this.history.lanes.filter((lane) => lane.outageAt(head));
     const state = this.connection === 'live' && quiet.length > 0 ? 'silent' : this.connection;
     const badge = byId('state');

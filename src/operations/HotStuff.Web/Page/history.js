@@ -75,7 +75,8 @@ export class History {
     const share = Math.max(1000, Math.floor(OCCURRENCES / cluster.replicas.length));
     /** @type {Map<number, Lane>} */
     this.byId = new Map(cluster.replicas.map(({ id, name }) => [id, new Lane(id, name, share)]));
-    this.lanes = [...this.byId.values()];
+    /** The lanes that are drawn. On a live page, another replica gets one with its first report. */
+    this.lanes = [...this.byId.values()].filter(({ id }) => cluster.self == null || id === cluster.self);
     /** @type {Timeline<Message>} */
     this.messages = new Timeline(MESSAGES);
     /** @type {Timeline<Note>} */
@@ -101,6 +102,7 @@ export class History {
   addFrame(frame, shift = 0) {
     const lane = this.byId.get(frame.replica);
     if (!lane) return;
+    if (!this.lanes.includes(lane)) this.lanes = [...this.byId.values()].filter((one) => one === lane || this.lanes.includes(one));
     const at = frame.at + shift;
     const before = lane.frames.newest;
     if (lane.outage?.kind === 'silent') this.addNote({ at: at - frame.span, replica: lane.id, kind: 'return', text: `${lane.name} is heard again.` });

@@ -2,7 +2,7 @@ import { drawArrows } from './arrows.js';
 import { drawBands, drawChanges, drawOutage, nameOutage } from './bands.js';
 import { drawLens, Lens, scaleOf } from './lens.js';
 import { drawMarks, drawSelection } from './marks.js';
-import { duration } from './words.js';
+import { duration, idOf, members } from './words.js';
 
 const STRIP = 40;
 const AXIS = 22;
@@ -48,14 +48,13 @@ export class Lanes {
     this.lens = new Lens();
     // A simulated run is played slowly instead.
     if (player.isLive) history.listen(this.lens);
-    this.lane = Math.min(TALLEST, Math.max(LEAST, Math.floor(ROOM / history.lanes.length)));
-    canvas.style.height = `${STRIP + this.lane * history.lanes.length + AXIS}px`;
     this.width = 0;
     new ResizeObserver(() => this.#resize()).observe(canvas);
-    this.#resize();
+    this.#layOut();
   }
 
   draw() {
+    if (this.count !== this.history.lanes.length) this.#layOut();
     if (this.width === 0) return;
     const field = this.#field();
     const { g } = field;
@@ -94,6 +93,13 @@ export class Lanes {
       if (distance < least) [best, least] = [mark, distance];
     }
     return best;
+  }
+
+  #layOut() {
+    this.count = this.history.lanes.length;
+    this.lane = Math.min(TALLEST, Math.max(LEAST, Math.floor(ROOM / this.count)));
+    this.canvas.style.height = `${STRIP + this.lane * this.count + AXIS}px`;
+    this.#resize();
   }
 
   #resize() {
@@ -226,10 +232,11 @@ export class Lanes {
       g.textBaseline = 'middle';
       g.font = '700 14px system-ui, sans-serif';
       const roomy = lane >= 56 && !narrow;
-      g.fillText(one.name, narrow ? 6 : 10, roomy ? top + lane / 2 - 9 : top + lane / 2);
+      g.fillText(idOf(one.id), narrow ? 6 : 10, roomy ? top + lane / 2 - 9 : top + lane / 2);
       if (!roomy) return;
       g.font = '11px system-ui, sans-serif';
       g.fillText(outage ? outage.kind : entry ? `${leads ? 'leads' : 'view'} ${entry.view}` : 'no reports', 10, top + lane / 2 + 9, 64);
+      if (lane >= 72) g.fillText(members.get(one.id) ?? '', 10, top + lane / 2 - 26, 64);
     });
   }
 }

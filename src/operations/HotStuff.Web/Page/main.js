@@ -8,7 +8,7 @@ import { Matching } from './matching.js';
 import { Metrics } from './metrics.js';
 import { Narration } from './narration.js';
 import { Player } from './player.js';
-import { nameOf } from './words.js';
+import { members, nameOf } from './words.js';
 
 /** Frames arrive every 100 ms. The display lags by this many milliseconds, so that it moves smoothly. */
 const BEHIND = 250;
@@ -45,9 +45,10 @@ class Live {
       location.reload();
       return;
     }
+    for (const { id, member } of cluster.replicas) members.set(id, member);
     // A node that only follows the chain is not among the replicas.
     const ids = new Set([...cluster.replicas.map(({ id }) => id), cluster.self]);
-    const replicas = [...ids].map((id) => ({ id, name: nameOf(id) }));
+    const replicas = [...ids].map((id) => ({ ...cluster.replicas.find((replica) => replica.id === id), id, name: nameOf(id) }));
     this.history = new History({ ...cluster, replicas });
     const narration = new Narration(this.history);
     const metrics = new Metrics(1_000, 600, false);
@@ -65,11 +66,13 @@ class Live {
     if (!this.app) return;
     const { node, blocks, evidence } = events;
     if (blocks) this.app.nodeBlocks = fromNode(blocks);
+    if (blocks) this.app.replicas.noteBlocks(blocks);
     if (evidence) this.app.tables.showEvidence(evidence);
     if (!node) return;
     // Another epoch may have other replicas.
     if (node.epoch > this.history.cluster.epoch) location.reload();
     this.health.show(node);
+    this.app.replicas.node = node;
     this.app.tables.showNode(node);
   }
 
@@ -81,7 +84,7 @@ class Live {
 
   #watch() {
     if (!this.history) return;
-    if (!this.health.check(this.state !== 'reconnecting')) this.app.tables.node = null;
+    if (!this.health.check(this.state !== 'reconnecting')) this.app.replicas.node = null;
     this.history.settle(now() - SETTLED);
     // Without a connection no frames arrive, so silence says nothing about a replica.
     if (now() - this.connected > SILENT) this.history.hearSilence(now(), SILENT);

@@ -1,6 +1,6 @@
 const NOTHING = { commands: 0, timeouts: 0 };
 
-/** @typedef {{at: number, commands: number, views: number, longest: number, timeouts: number}} Bucket the counts of one interval, which starts at `at` */
+/** @typedef {{at: number, commands: ?number, views: ?number, longest: ?number, timeouts: ?number}} Bucket the counts of one interval, which starts at `at`; null if the page was not watching */
 
 /** Counts events in time buckets of equal width, for the charts. */
 export class Metrics {
@@ -32,12 +32,14 @@ export class Metrics {
   frame(frame) {
     const before = this.last.get(frame.replica);
     this.last.set(frame.replica, frame);
+    // After a gap in a live feed, it is unknown when the counters rose.
+    const follows = before && (this.fromStart || frame.at - frame.span - before.at < this.width);
+    const known = follows ? before : this.fromStart ? NOTHING : frame;
     // Counters reset when the process restarts.
-    const known = before ?? (this.fromStart ? NOTHING : frame);
     const since = (counter) => Math.max(0, frame[counter] - known[counter]);
     const bucket = this.#bucket(frame.at);
     bucket.commands.set(frame.replica, (bucket.commands.get(frame.replica) ?? 0) + since('commands'));
-    bucket.views.set(frame.replica, (bucket.views.get(frame.replica) ?? 0) + frame.views);
+    bucket.views.set(frame.replica, (bucket.views.get(frame.replica) ?? 0) + (follows ? frame.views : 0));
     bucket.timeouts += since('timeouts');
     // If views passed too quickly to be reported individually, use their average duration.
     if (frame.omitted > 0 && frame.views > 0) this.#measure(frame.at, frame.span / frame.views);
@@ -56,20 +58,22 @@ export class Metrics {
       const bucket = this.buckets.get(number);
       // All replicas execute the same commands, so the highest count represents the cluster.
       const most = (counts) => Math.max(0, ...counts.values());
+      const none = this.fromStart && number >= 0 ? 0 : null;
       return bucket
         ? { at: number * this.width, commands: most(bucket.commands), views: most(bucket.views), longest: bucket.longest, timeouts: bucket.timeouts }
-        : { at: number * this.width, commands: 0, views: 0, longest: 0, timeouts: 0 };
+        : { at: number * this.width, commands: none, views: none, longest: none, timeouts: none };
     });
   }
 
   /**
-   * Commands and views per second, averaged over the last complete buckets.
+   * Commands and views per second, averaged over the last complete buckets; null if these are unknown.
    * @param {number} at
    * @param {number} over the number of buckets
    */
   rates(at, over) {
-    const whole = this.upTo(at - this.width, over);
-    const seconds = (over * this.width) / 1000;
+    const whole = this.upTo(at - this.width, over).filter(({ commands }) => commands !== null);
+    if (whole.length === 0) return { commands: null, views: null };
+    const seconds = (whole.length * this.width) / 1000;
     return { commands: total(whole, 'commands') / seconds, views: total(whole, 'views') / seconds };
   }
 

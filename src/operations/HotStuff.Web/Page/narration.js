@@ -75,6 +75,10 @@ export class Narration {
         view.leader ??= o.replica;
         this.#say(o.at, ROUTINE, `${who} leads view ${o.view} and proposes block ${short(o.block)} ${o.count > 0 ? `with ${many(o.count, 'command')}` : 'without commands, so that the blocks below it can commit'}.`);
         break;
+      case 'proposalHeard':
+        // The leader may send no reports, and must not be blamed for proposing nothing.
+        view.proposed = true;
+        break;
       case 'voted':
         // In the fast protocol, all replicas collect the votes.
         if (this.history.cluster.protocol !== 'fast') view.collector = o.other;

@@ -1,5 +1,11 @@
-/** @param {number} replica */
-export const nameOf = (replica) => `r${replica}`;
+/** The member that runs each replica, on a chain with several owners. @type {Map<number, ?string>} */
+export const members = new Map();
+
+/** "r3", where there is no space for more. @param {number} replica */
+export const idOf = (replica) => `r${replica}`;
+
+/** "r3 (gamma)", or "r3" if the replica has no named member. @param {number} replica */
+export const nameOf = (replica) => (members.get(replica) ? `${idOf(replica)} (${members.get(replica)})` : idOf(replica));
 
 /**
  * "r0, r2 and r3".
