@@ -83,6 +83,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     ActorSystem IOperatedNode.ConsensusSystem => _opened.System;
 
+    OwnerNames IOperatedNode.Owners => NodeOwners.Of(_opened.System);
+
     string? IOperatedNode.SignerProblem => _opened.Signer?.Problem;
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
@@ -218,7 +220,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         var background = new BackgroundTasks(_opened.Runtime);
         try
         {
-            _actors.Start(stateMachine, misbehave, _status.Describe, _shutdown.Begin);
+            _actors.Start(stateMachine, misbehave, inquiry => _status.DescribeToClient(this, inquiry), _shutdown.Begin);
             var discovery = new PeerDiscovery(_settings, Genesis, _opened, _actors.Consensus);
             await _clientPort.OpenAsync(_actors, _epochOperations, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));

@@ -20,7 +20,7 @@ public sealed class ApiTests
             """{"chain":"fake","protocol":"hotstuff2","signatures":"ed25519","leaders":"round-robin","self":1,"n":4,"f":1,"quorum":3,"replicas":[""",
             cluster.GetRawText()[..(cluster.GetRawText().IndexOf('[', StringComparison.Ordinal) + 1)]);
         Assert.Equal(
-            """{"id":3,"host":"127.0.0.1","ports":{"ops":23003,"consensus":23103,"client":23203,"http":23303,"command":23403}}""",
+            """{"id":3,"host":"127.0.0.1","ports":{"ops":23003,"consensus":23103,"client":23203,"http":23303,"command":23403},"member":null}""",
             cluster.GetProperty("replicas")[3].GetRawText());
     }
 
@@ -28,6 +28,7 @@ public sealed class ApiTests
     public async Task The_node_is_described_as_the_page_expects()
     {
         await using var server = await ServerUnderTest.StartAsync();
+        server.Node.Report = server.Node.Report! with { Silences = new Dictionary<ReplicaId, TimeSpan> { [default] = TimeSpan.FromSeconds(75) } };
         server.Node.Counters.Refused(Refusal.OldView);
         server.Node.Counters.Requests!.Add(1, StateMachine.RequestOutcome.NotUnderstood, TimeSpan.Zero);
 
@@ -38,7 +39,8 @@ public sealed class ApiTests
             + ""","version":"1.2.3","uptimeS":61,"cpuS":1.5,"rssMb":100,"checkpoint":0,"oldest":0,"evidence":0,"paused":false,"ready":true,"members":[],"refusals":{"oldView":1},"""
             + """
               "epoch":0,"rulesVersion":1,"latestRulesVersion":1,"health":{"verdict":"noQuorum","tolerates":0,"replicas":[
-              {"id":0,"state":"disconnected"},{"id":1,"state":"working"},{"id":2,"state":"disconnected"},{"id":3,"state":"disconnected"}
+              {"id":0,"state":"disconnected","silentS":75},{"id":1,"state":"working","silentS":null},
+              {"id":2,"state":"disconnected","silentS":null},{"id":3,"state":"disconnected","silentS":null}
               ],"problem":null},"service":{"name":"Ledger","requests":{"Pay1":{"notUnderstood":1}}}}
               """.ReplaceLineEndings(""),
             node);

@@ -49,6 +49,16 @@ public sealed class HealthTests : IAsyncLifetime
         Assert.Equal("Degraded 0: Working Working Equivocated Working", Describe(working: [0, 2, 3]));
     }
 
+    [Fact]
+    public void Clients_are_told_when_connected_peers_are_too_silent_for_a_quorum()
+    {
+        Assert.Equal(Client.ReplicaCondition.Ready, Hearing(0, 2));
+        Assert.Equal(Client.ReplicaCondition.SilentPeers, Hearing(0, 4));
+
+        Client.ReplicaCondition Hearing(params int[] peers) => Readiness.ConditionOf(
+            _node, _node.Report! with { Peers = peers.ToDictionary(peer => new ReplicaId(peer), _ => ValidatorState.Working) });
+    }
+
     private static DoubleVote DoubleVoteOf(int replica, Epoch epoch)
     {
         return new DoubleVote(Vote(1), Vote(2));

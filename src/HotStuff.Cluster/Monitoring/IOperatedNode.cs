@@ -25,6 +25,9 @@ public interface IOperatedNode : IOpsMember
     /// <summary>The current epoch's configuration.</summary>
     EpochConfiguration Configuration => EpochConfiguration.Of(Genesis);
 
+    /// <summary>The owners' names in the current epoch.</summary>
+    internal OwnerNames Owners => Genesis.NamesIn(Configuration);
+
     /// <summary>This replica's validator entry. A follower's entry comes from the next epoch, or the last one that included it.</summary>
     Validator Description => Configuration.Find(Self)!;
 
@@ -112,6 +115,11 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 
     /// <summary>Whether each connected, authenticated peer is working or silent.</summary>
     internal IReadOnlyDictionary<ReplicaId, ValidatorState> Peers { get; init; } = ReadOnlyDictionary<ReplicaId, ValidatorState>.Empty;
+
+    internal bool Hears(ReplicaId peer) => Peers.TryGetValue(peer, out var state) && state == ValidatorState.Working;
+
+    /// <summary>The time since each peer's last protocol message, if it has sent one.</summary>
+    internal IReadOnlyDictionary<ReplicaId, TimeSpan> Silences { get; init; } = ReadOnlyDictionary<ReplicaId, TimeSpan>.Empty;
 }
 
 /// <summary>A block's state at one replica.</summary>

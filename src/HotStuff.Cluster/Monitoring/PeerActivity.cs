@@ -14,6 +14,9 @@ internal sealed class PeerActivity
 
     public void Heard(ReplicaId peer, long timestamp) => _heardAt[peer] = timestamp;
 
+    public Dictionary<ReplicaId, TimeSpan> Silences(TimeProvider time) =>
+        _heardAt.ToDictionary(heard => heard.Key, heard => time.GetElapsedTime(heard.Value));
+
     public bool IsSilent(ReplicaId peer, int peers, TimeProvider time) =>
         !_heardAt.TryGetValue(peer, out var heardAt) || time.GetElapsedTime(heardAt) > MaxSilence(peers);
 }

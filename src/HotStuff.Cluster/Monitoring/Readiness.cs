@@ -1,16 +1,19 @@
 using System.Globalization;
+using HotStuff.Client;
 using HotStuff.Consensus;
+using static HotStuff.Client.ReplicaCondition;
 
 namespace HotStuff.Cluster;
 
 /// <summary>A replica's own view of its readiness.</summary>
 /// <param name="Problem">Why it is not ready, in one line; null if it is.</param>
-internal sealed record Readiness(FormattableString? Problem)
+/// <param name="Condition">The same as a code, for clients.</param>
+internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Condition = NotReady)
 {
     /// <summary>Allowed lag of execution behind commits, in blocks, and of commits behind certificates, in views.</summary>
     public const int MaxLag = 100;
 
-    public static Readiness Ready { get; } = new(Problem: null);
+    public static Readiness Ready { get; } = new(Problem: null, ReplicaCondition.Ready);
 
     public bool IsReady => Problem is null;
 
@@ -20,50 +23,57 @@ internal sealed record Readiness(FormattableString? Problem)
     public string? Kind => Problem?.Format;
 
     /// <summary>Assesses a node. A null report means that the node did not respond.</summary>
-    public static Readiness Of(IOperatedNode node, NodeReport? report) => new(ProblemOf(node, report));
-
-    private static FormattableString? ProblemOf(IOperatedNode node, NodeReport? report)
+    public static Readiness Of(IOperatedNode node, NodeReport? report)
     {
         if (node.IsPaused)
-            return $"an operator paused it";
+            return new($"an operator paused it", Paused);
         if (node.SignerProblem is { } problem)
-            return $"{problem}";
+            return new($"{problem}", NoSigner);
         if (report is null)
-            return $"it does not answer";
+            return new($"it does not answer", NoAnswer);
         if (report.Protocol is not { } protocol)
-            return $"it is starting";
+            return new($"it is starting", Starting);
 
         var status = report.Status;
         if (status.DivergedAt is { } diverged)
-            return $"it diverged from other replicas at block {diverged.Number}";
+            return new($"it diverged from other replicas at block {diverged.Number}", Diverged);
         var committee = node.Configuration.Committee;
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
         if (node is IEpochNode { IsRemovedObserver: true })
-            return $"it was removed as an observer, and receives no more blocks";
+            return new($"it was removed as an observer, and receives no more blocks", NotInEpoch);
         if (!committee.Contains(node.Self) && !isObserver)
-            return $"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain";
+            return new($"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain", NotInEpoch);
         // An observer needs only one honest source.
         var needed = isObserver ? committee.OneHonest : committee.Quorum - 1;
         if (status.PeersProven < needed)
-            return $"{status.PeersProven} peers have proven who they are, {needed} are needed";
+            return new($"{status.PeersProven} peers have proven who they are, {needed} are needed", TooFewPeers);
         if (protocol.IsRemembering)
-            return $"it asks the others what it signed before, and votes for nothing until they have answered";
+            return new($"it asks the others what it signed before, and votes for nothing until they have answered", Recovering);
         if (protocol.Floor >= Salvage.FirstView)
-            return $"it was restored with the whole chain, and waits for the owners to approve a salvage";
+            return new($"it was restored with the whole chain, and waits for the owners to approve a salvage", AwaitsSalvage);
         if (protocol.Floor is { } floor)
-            return $"it has forgotten votes, and votes again when there is a certificate above view {floor.Number}";
+            return new($"it has forgotten votes, and votes again when there is a certificate above view {floor.Number}", LostVotes);
         if (protocol.ClockDifference is { } others && others > TimeSpan.Zero)
-            return $"its clock is {others.TotalSeconds:0} s behind those of the others";
+            return new($"its clock is {others.TotalSeconds:0} s behind those of the others", WrongClock);
         if (protocol.ClockDifference is { } own)
-            return $"its clock is {-own.TotalSeconds:0} s ahead of those of the others";
+            return new($"its clock is {-own.TotalSeconds:0} s ahead of those of the others", WrongClock);
         var unexecuted = status.Committed.Number - status.Executed.Number;
         if (unexecuted > MaxLag)
-            return $"{unexecuted} committed blocks are not executed";
+            return new($"{unexecuted} committed blocks are not executed", Behind);
         var behind = status.HighQcView.Number - protocol.CommittedView.Number;
         if (behind > MaxLag)
-            return $"the last committed block is {behind} views behind the highest certificate";
+            return new($"the last committed block is {behind} views behind the highest certificate", Behind);
         if (report.Stalled is { } stalled)
-            return $"commands have waited for {stalled.TotalSeconds:0} s, and nothing was committed";
-        return null;
+            return new($"commands have waited for {stalled.TotalSeconds:0} s, and nothing was committed", Stalled);
+        return Ready;
+    }
+
+    /// <summary>The condition for clients. It includes silent peers, which may tell the same client that they are ready.</summary>
+    public static ReplicaCondition ConditionOf(IOperatedNode node, NodeReport report)
+    {
+        var committee = node.Configuration.Committee;
+        var heard = committee.Members.Count(member => member == node.Self || report.Hears(member));
+        var own = Of(node, report);
+        return own.IsReady && committee.Contains(node.Self) && heard < committee.Quorum ? SilentPeers : own.Condition;
     }
 }

@@ -21,13 +21,8 @@ internal sealed class StatusReporter(
     private readonly long _started = opened.Runtime.Time.GetTimestamp();
     private readonly CommitWatch _commits = new(opened.Runtime.Time);
 
-    public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
-    {
-        var inquiry = await AskAsync(withDigest, cancellation);
-        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica, Peers = StatesOf(inquiry.Peers) };
-        var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
-        return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
-    }
+    public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) =>
+        ReportOf(await AskAsync(withDigest, cancellation)) with { Silences = actors.Counters.Peers.Silences(opened.Runtime.Time) };
 
     public async Task<PeersSnapshot> PeersAsync(CancellationToken cancellation)
     {
@@ -51,8 +46,21 @@ internal sealed class StatusReporter(
         return false;
     }
 
-    /// <summary>Completes an inquiry that the actors have answered.</summary>
-    public NodeStatus Describe(StatusInquiry inquiry)
+    /// <summary>Completes a client's inquiry that the actors have answered.</summary>
+    public NodeStatus DescribeToClient(IOperatedNode node, StatusInquiry inquiry)
+    {
+        var report = ReportOf(inquiry);
+        return report.Status with { Condition = Readiness.ConditionOf(node, report) };
+    }
+
+    private NodeReport ReportOf(StatusInquiry inquiry)
+    {
+        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica, Peers = StatesOf(inquiry.Peers) };
+        var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
+        return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
+    }
+
+    private NodeStatus Describe(StatusInquiry inquiry)
     {
         var evidence = opened.Store.Evidence;
         var checkpoint = opened.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null);

@@ -116,6 +116,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             RecordsMetrics = settings.RecordsMetrics,
             Traces = _traces,
             Recorder = opened.Recorder,
+            Owners = () => NodeOwners.Of(_system),
         });
         Consensus = StartWatched(
             "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
@@ -324,10 +325,11 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private ReplicaEpochs CreateEpochs(CurrentEpoch current, IActorRef peers, IReadOnlyList<IActorRef> informed)
     {
-        var transitions = new EpochTransitions(opened.Self, _epochs, _system, peers, VerifyHandshake, ClientSignatures);
+        var transitions = new EpochTransitions(opened.Self, genesis, _epochs, _system, peers, VerifyHandshake, ClientSignatures);
         return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.Refresh)
         {
             Warn = line => opened.System.Log.Error("{0}", line),
+            Owners = () => NodeOwners.Of(_system),
         };
     }
 

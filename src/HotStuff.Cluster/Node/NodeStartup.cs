@@ -51,6 +51,7 @@ internal static class NodeStartup
             await epochs.LookAheadAsync(
                 () => PeerDiscovery.AskEpochsAsync(settings, epochs.Known.AddTo(genesis), environment.Runtime, cancellation));
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
+            NodeOwners.Set(system, genesis.NamesIn(epochs.Current));
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
             return new OpenedNode(signer.Replica, store, epochs, system, recorder);

@@ -47,6 +47,9 @@ public sealed record NodeStatus
     /// <summary>Whether the replica is about to stop. It keeps responding until then.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>What the replica tells clients about its readiness.</summary>
+    internal ReplicaCondition Condition { get; init; }
+
     /// <summary>The unverified certificate of the replica's highest certified block.</summary>
     public QuorumCertificate? HighestCertified { get; init; }
 

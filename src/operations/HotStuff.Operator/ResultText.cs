@@ -20,7 +20,7 @@ public static class ResultText
         {
             ResultShape.Lines => Items(result.Data).Select(Shown),
             ResultShape.Fields => Aligned(
-                [.. Properties(result.Data).Select(field =>
+                [.. Properties(result.Data).Where(field => !IsUnnamedMember(field)).Select(field =>
                     (IReadOnlyList<Cell>)[new Cell(Words(field.Key)), new Cell(Shown(field.Value))])]),
             ResultShape.Table => Table(result.Data),
             ResultShape.Page => PageText.Lines(result.Data),
@@ -37,6 +37,8 @@ public static class ResultText
         var rows = Items(data).Select(row => Properties(row).ToArray()).ToArray();
         if (rows.Length == 0)
             return [];
+        if (rows.All(row => row.Any(IsUnnamedMember)))
+            rows = [.. rows.Select(row => row.Where(field => !IsUnnamedMember(field)).ToArray())];
         IReadOnlyList<Cell> names = [.. rows[0].Select(field => new Cell(Words(field.Key)))];
         return Aligned(
             [names, .. rows.Select(row =>
@@ -54,6 +56,9 @@ public static class ResultText
             yield return string.Join("  ", row.Select((cell, column) =>
                 cell.IsRight ? cell.Text.PadLeft(widths[column]) : cell.Text.PadRight(widths[column]))).TrimEnd();
     }
+
+    // A chain with one owner has no names, and would show a column of dashes.
+    private static bool IsUnnamedMember(KeyValuePair<string, JsonNode?> field) => field is { Key: "member" or "leaderMember", Value: null };
 
     private static JsonArray Items(JsonNode? node) => node as JsonArray ?? [];
 

@@ -30,6 +30,8 @@ public sealed class DisasterRecoveryTests
             var report = await cluster.RunAsync(["restore", backup, cluster.File("archive"), .. beforeAccident, "--data", data, "--lost-chain"]);
             Assert.Contains("gives up 4 commands", report.Succeeded(), StringComparison.Ordinal);
             (await cluster.UpAsync()).Succeeded();
+            var halted = await cluster.TryAsync("status");
+            Assert.Contains("the chain is halted: see \"Restore a lost chain\"", halted.FailedWith(1), StringComparison.Ordinal);
             (await cluster.RunAsync(["epoch", "salvage", "--backup", cluster.File("archive"), .. beforeAccident, "--out", epoch])).Succeeded();
             (await HotStuffProcess.RunAsync("epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--yes")).Succeeded();
             (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();

@@ -31,7 +31,7 @@ public sealed class TableTests
         var validators = KeyGenerator.Create("test", 2).Genesis.Validators;
         var status = new NodeStatus { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = "0.2.0" };
 
-        var lines = Lines(StatusTable.Of(validators, [status with { RulesVersion = 1 }, status with { RulesVersion = 2 }]), 160);
+        var lines = Lines(StatusTable.Of(validators, [status with { RulesVersion = 1 }, status with { RulesVersion = 2 }], Consensus.OwnerNames.None), 160);
 
         Assert.Matches("r1 .* 0.2.0, rules 2$", Assert.Single(lines, line => line.Contains("rules", StringComparison.Ordinal)));
     }

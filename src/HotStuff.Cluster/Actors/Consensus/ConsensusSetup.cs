@@ -55,6 +55,8 @@ internal sealed record ConsensusSetup
 
     public PublishedReadIndex ReadIndex { get; init; } = new();
 
+    public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
+
     public Archiver? Archive { get; init; }
 
     public required NodeCounters Counters { get; init; }

@@ -18,7 +18,7 @@ internal sealed class PeerDiscovery
     private readonly ReplicaId _self;
     private readonly NodeEpochs _epochs;
     private readonly IActorRef _consensus;
-    private readonly ILoggingAdapter _log;
+    private readonly ActorSystem _system;
 
     // The node listens here until it stops, whatever later epochs list.
     private readonly ReplicaAddress _address;
@@ -29,7 +29,7 @@ internal sealed class PeerDiscovery
         _self = opened.Self;
         _epochs = opened.Epochs;
         _consensus = consensus;
-        _log = opened.System.Log;
+        _system = opened.System;
         _address = _epochs.Self.Address;
         _epochs.Addresses.Moved = OnMoved;
     }
@@ -89,7 +89,8 @@ internal sealed class PeerDiscovery
     /// <summary>Handles a new address of a peer or of this replica.</summary>
     private void OnMoved(AddressNotice notice)
     {
-        _log.Info("{0} is at {1} now", notice.Replica, notice.Address.At(notice.Address.Ports.Consensus));
+        _system.Log.Info(
+            "{0} is at {1} now", NodeOwners.Of(_system).Label(notice.Replica), notice.Address.At(notice.Address.Ports.Consensus));
         if (notice.Replica != _self)
             _consensus.Tell(new RefreshPeers());
     }

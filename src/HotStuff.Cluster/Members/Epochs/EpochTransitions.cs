@@ -9,6 +9,7 @@ namespace HotStuff.Cluster;
 /// <summary>Updates the peer links and the client port's keys when an epoch is proposed or begins. Runs on the consensus thread.</summary>
 internal sealed class EpochTransitions(
     ReplicaId self,
+    Genesis genesis,
     NodeEpochs epochs,
     ActorSystem system,
     IActorRef peers,
@@ -20,6 +21,7 @@ internal sealed class EpochTransitions(
     public void OnBegun(CurrentEpoch current)
     {
         epochs.Enter(current);
+        NodeOwners.Set(system, genesis.NamesIn(current.Configuration));
         system.Log.Info(
             epochs.IsRemovedObserver ? "epoch {0} begins with {1}; this observer was removed, and receives no more blocks"
                 : current.Configuration.Find(self) is null ? "epoch {0} begins with {1}, and this replica only follows it"

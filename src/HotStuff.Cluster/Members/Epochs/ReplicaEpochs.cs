@@ -28,6 +28,8 @@ internal sealed class ReplicaEpochs(
     /// <summary>Receives a conflict about an epoch that this replica has left, or that its genesis file settles.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
+    public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
+
     /// <summary>The end of the replica's epoch, if it is known already.</summary>
     public Verified<EndCertificate>? KnownEnd => factory.Known.Chain.EndOf(_current);
 
@@ -105,7 +107,7 @@ internal sealed class ReplicaEpochs(
             return false;
         if (epoch >= _current && epoch >= factory.Known.Trusted)
             throw new ConfigurationProblemException($"{conflict}; {Genesis.AskForRecentFile}");
-        Warn($"{conflict}; this replica follows the first, and {peer} has sent the second");
+        Warn($"{conflict}; this replica follows the first, and {Owners().Label(peer)} has sent the second");
         return false;
     }
 

@@ -57,7 +57,10 @@ public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
         _log.Info("peer {0} {1}", Short(peer), what);
     }
 
-    private static string Short(Address peer) => $"{peer.Host}:{peer.Port}";
+    private static string Short(Address peer) =>
+        PeerGateSetup.Of(Context.System)?.ReplicaAt(peer) is { } replica && NodeOwners.Of(Context.System).Of(replica) is { } owner
+            ? $"{peer.Host}:{peer.Port} ({owner})"
+            : $"{peer.Host}:{peer.Port}";
 }
 
 /// <summary>

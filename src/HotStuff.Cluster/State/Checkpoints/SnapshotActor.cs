@@ -204,7 +204,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             _log.Warning(
                 "after block {0} the state of {1} is not that of this replica: one of them is faulty",
                 own.Height.Number,
-                string.Join(", ", others));
+                NodeOwners.Of(Context.System).Labels(others));
             return;
         }
 

@@ -131,6 +131,7 @@ internal static class WireValues
         Floor = (ulong)(status.Floor?.Number ?? 0),
         Remembering = status.IsRemembering,
         Stopping = status.IsStopping,
+        Condition = (uint)status.Condition,
         HighestCertified = status.HighestCertified is { } certificate
             ? UnsafeByteOperations.UnsafeWrap(CertificateCodec.Encode(certificate))
             : ByteString.Empty,
@@ -153,7 +154,7 @@ internal static class WireValues
         CommandsExecuted = Number(reply.CommandsExecuted),
         Duplicates = Number(reply.Duplicates),
         StateDigest = Digest(reply.StateDigest),
-        Version = reply.Version,
+        Version = IsVersion(reply.Version) ? reply.Version : "invalid",
         RulesVersion = reply.RulesVersion == 0 ? null : Small(reply.RulesVersion),
         PendingEpoch = reply.PendingEpoch.Length == 0 ? null : reply.PendingEpoch,
         Uptime = Duration(reply.UptimeMs, TimeSpan.TicksPerMillisecond),
@@ -185,6 +186,7 @@ internal static class WireValues
         Floor = reply.Floor == 0 ? null : new View(Number(reply.Floor)),
         IsRemembering = reply.Remembering,
         IsStopping = reply.Stopping,
+        Condition = (ReplicaCondition)Small(reply.Condition) is var known && Enum.IsDefined(known) ? known : ReplicaCondition.NotReady,
         HighestCertified = Certificate(reply.HighestCertified),
     };
 
@@ -194,6 +196,10 @@ internal static class WireValues
 
     /// <summary>Oversized numbers saturate to an id that no replica has.</summary>
     public static ReplicaId Replica(uint number) => new(Small(number));
+
+    // The version is the only text of a status that people are shown, so it must not hold a message.
+    private static bool IsVersion(string text) =>
+        text.Length <= 48 && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '+');
 
     private static QuorumCertificate? Certificate(ByteString bytes)
     {

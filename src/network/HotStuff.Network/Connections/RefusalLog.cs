@@ -25,7 +25,7 @@ internal sealed class RefusalLog(ActorSystem system, TimeProvider time)
             problem is null
                 ? "refused what {0}:{1} sent: {2} ({3} so far; logged at most once every {4} s)"
                 : "{0}:{1} {2} ({3} so far; logged at most once every {4} s)",
-            peer is null ? remote.Host : $"{peer} at {remote.Host}",
+            peer is null ? remote.Host : $"{NodeOwners.Of(system).Label(peer.Value)} at {remote.Host}",
             remote.Port,
             problem ?? reason.ToString(),
             _counters.Refused(reason),

@@ -199,14 +199,16 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         proof.Source?.Prove(identity);
 
         if (!link!.IsAuthenticated || link.Instance != proof.Instance)
-            _log.Info("{0} at {1} has proved its identity", proof.From, HostNames.WithPort(link.Address.Host, link.Address.Port));
+            _log.Info("{0} at {1} has proved its identity", Label(link), HostNames.WithPort(link.Address.Host, link.Address.Port));
         var rival = link.Rival;
         link.Prove(proof, identity);
         if (rival is not null && link.Disputes >= DisputesForEvidence
             && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival.Value)))
-            _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", proof.From);
+            _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", Label(link));
         Publish();
     }
+
+    private static string Label(Link link) => NodeOwners.Of(Context.System).Label(link.Address.Replica);
 
     private LinkRefusal? WhyNot(LinkProof proof, Link? link) =>
         link is null ? LinkRefusal.NotAPeer

@@ -25,13 +25,14 @@ internal sealed class EvidenceCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var chain = await CurrentReplicas.AskAsync(_replicas.Read(arguments), includeEvidence: true, cancellationToken);
+        var options = _replicas.Read(arguments);
+        var chain = await CurrentReplicas.AskAsync(options, includeEvidence: true, cancellationToken);
         var answers = chain.Replicas;
         var pieces = Collect(chain.Epochs!, answers);
         await JsonReport.WriteAsync(arguments.GetValue(_json), pieces, cancellationToken);
 
         if (pieces.Count > 0)
-            Terminal.Output.Write(TableOf(pieces));
+            Terminal.Output.Write(TableOf(pieces, options.Genesis.NamesIn(chain.Configuration)));
         var reachable = answers.OfType<NodeStatus>().Count();
         Terminal.Output.MarkupLineInterpolated($"{pieces.Count} pieces of evidence; {reachable} of {answers.Count} replicas answered.");
         return reachable > 0 ? ExitCode.Ok : throw CurrentReplicas.NoAnswer();
@@ -77,13 +78,13 @@ internal sealed class EvidenceCommand : HostCommand
         _ => "two processes",
     };
 
-    private static FoldedTable TableOf(IReadOnlyList<EvidenceReport> pieces)
+    private static FoldedTable TableOf(IReadOnlyList<EvidenceReport> pieces, OwnerNames names)
     {
         var table = new FoldedTable("culprit", "what", "view", "kept by", "proof");
         foreach (var piece in pieces)
         {
             table.AddRow(
-                $"[bold red]r{piece.Culprit}[/]",
+                $"[bold red]{names.Label(new(piece.Culprit))}[/]",
                 piece.Kind,
                 piece.Proven ? $"{piece.View}" : "",
                 string.Join(' ', piece.KeptBy.Select(replica => $"r{replica}")),

@@ -1,17 +1,22 @@
 using System.CommandLine;
+using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff status</c>: shows the status of all replicas in one table.</summary>
+/// <summary><c>hotstuff status</c>: says whether the chain works, and shows the status of all replicas in one table.</summary>
 internal sealed class StatusCommand : HostCommand
 {
+    // Longer than the default of hotstuff.recovery-timeout.
+    private static readonly TimeSpan StartBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly CurrentReplicas _current = new() { AsksObservers = true };
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public StatusCommand()
-        : base("status", "Shows view, leader, height, lock, lag, peers and version of all replicas and observers.")
+        : base("status", "Says whether the chain is healthy or halted, and shows the status of each replica.")
     {
         _current.AddTo(this);
         Options.Add(_json);
@@ -23,30 +28,32 @@ internal sealed class StatusCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var chain = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
-        var (validators, answers) = (chain.Located, chain.Replicas);
-        var report = validators.Zip(answers, (validator, answer) => Report(validator, answer, answers, isObserver: false))
-            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, answers, isObserver: true)))
+        var health = await AskAsync(_current.Read(arguments), cancellationToken);
+        var chain = health.Chain;
+        var report = chain.Located.Zip(chain.Replicas, (validator, answer) => Report(validator, answer, health, isObserver: false))
+            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, health, isObserver: true)))
             .ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
-        Terminal.Output.Write(StatusTable.Of(validators, answers, chain.Observers));
+        Terminal.Lines(health.Lines());
+        Terminal.Output.Write(StatusTable.Of(chain.Located, chain.Replicas, health.Names, chain.Observers));
+        return health.Failure() is { } failure ? throw new ProblemException(failure) : ExitCode.Ok;
+    }
 
-        // The exit code says whether the chain is healthy, so no observer can change it.
-        if (answers.OfType<NodeStatus>().Where(status => status.DivergedAt is not null).ToList() is [_, ..] diverged)
+    private static async Task<ChainHealth> AskAsync(ClientOptions options, CancellationToken cancellationToken)
+    {
+        var began = options.TimeProvider.GetTimestamp();
+        while (true)
         {
-            throw new ProblemException(
-                string.Join(", ", diverged.Select(status => $"{status.Replica} diverged at block {status.DivergedAt!.Value.Number}"))
-                + ": see \"The state machine is not deterministic\" in docs/operate/troubleshooting.md");
+            var chain = await CurrentReplicas.AskAsync(options, includeEvidence: false, cancellationToken);
+            var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration));
+            if (!health.IsStarting || options.TimeProvider.GetElapsedTime(began) >= StartBound)
+                return health;
+            await Task.Delay(PollInterval, options.TimeProvider, cancellationToken);
         }
-
-        var reachable = answers.OfType<NodeStatus>().Count();
-        return reachable == answers.Count
-            ? ExitCode.Ok
-            : throw new ProblemException($"{answers.Count - reachable} of {answers.Count} replicas do not answer {CurrentReplicas.InTime}");
     }
 
     /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>
-    private static object Report(Validator validator, NodeStatus? status, IReadOnlyList<NodeStatus?> answers, bool isObserver) => new
+    private static object Report(Validator validator, NodeStatus? status, ChainHealth health, bool isObserver) => new
     {
         Id = validator.Replica.Index,
         Address = validator.Address.At(validator.Address.Ports.Client),
@@ -56,7 +63,7 @@ internal sealed class StatusCommand : HostCommand
         Height = status?.Executed.Number,
         CommittedHeight = status?.Committed.Number,
         LockedView = status?.LockedView.Number,
-        Lag = status is null ? (long?)null : StatusTable.LagOf(status, answers),
+        Lag = status is null ? (long?)null : StatusTable.LagOf(status, health.Chain.Replicas),
         Peers = status?.PeersProven,
         status?.PendingCommands,
         status?.Timeouts,
@@ -64,5 +71,9 @@ internal sealed class StatusCommand : HostCommand
         status?.Version,
         Rules = status?.RulesVersion,
         Observer = isObserver,
+        Member = health.Names.Of(validator.Replica),
+        Condition = JsonNamingPolicy.SnakeCaseLower.ConvertName(ChainHealth.ConditionOf(status, health.Chain).ToString()),
+        // The file is an array, which has no other place for it.
+        Verdict = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Verdict.ToString()),
     };
 }

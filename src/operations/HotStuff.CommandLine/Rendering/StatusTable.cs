@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using Spectre.Console;
 
@@ -18,11 +19,11 @@ internal static class StatusTable
     }
 
     public static FoldedTable Of(
-        IReadOnlyList<Validator> validators, IReadOnlyList<NodeStatus?> answers, params IReadOnlyList<Follower> observers)
+        IReadOnlyList<Validator> validators, IReadOnlyList<NodeStatus?> answers, OwnerNames names, params IReadOnlyList<Follower> observers)
     {
         var table = new FoldedTable(Columns);
-        var rows = validators.Zip(answers, (validator, answer) => ($"{validator.Replica}", validator, answer))
-            .Concat(observers.Select(observer => ($"{observer.Replica.Replica} (observer)", observer.Replica, observer.Status)));
+        var rows = validators.Zip(answers, (validator, answer) => (names.Label(validator.Replica), validator, answer))
+            .Concat(observers.Select(one => ($"{names.Label(one.Replica.Replica)} (observer)", one.Replica, one.Status)));
         foreach (var (name, validator, answer) in rows)
         {
             var address = Markup.Escape(Printable.Of(validator.Address.At(validator.Address.Ports.Client)));
@@ -32,7 +33,7 @@ internal static class StatusTable
                     name,
                     address,
                     $"{status.View.Number}",
-                    status.Leader == validator.Replica ? $"[bold green]{status.Leader}[/]" : $"{status.Leader}",
+                    status.Leader == validator.Replica ? $"[bold green]{names.Label(status.Leader)}[/]" : names.Label(status.Leader),
                     $"{status.Executed.Number}{(status.DivergedAt is null ? "" : " [red]diverged[/]")}",
                     $"{status.LockedView.Number}",
                     $"{LagOf(status, answers)}",

@@ -80,7 +80,7 @@ internal sealed class EpochPalette : ICommandPalette
         var joining = neighbours.Next?.Committee.Members.Except(epoch.Committee.Members).ToList() ?? [];
         // Once a quorum of this epoch has signed a snapshot, the epoch's replicas can serve that snapshot without the departed replicas.
         var areNeeded = status.Checkpoint <= neighbours.End;
-        var left = string.Join(", ", neighbours.Left);
+        var left = node.Owners.Labels(neighbours.Left);
         return CommandResult.Fields(
             new
             {
@@ -88,6 +88,7 @@ internal sealed class EpochPalette : ICommandPalette
                 Validators = Names(epoch.Committee.Members),
                 Observers = Names(epoch.Observers.Select(observer => observer.Replica)),
                 Replica = $"{node.Self}",
+                Member = node.Owners.Of(node.Self),
                 Height = status.Executed.Number,
                 Connected = Names(links),
                 NewInNextEpoch = Names(joining),

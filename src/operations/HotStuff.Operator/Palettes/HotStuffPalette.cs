@@ -49,6 +49,7 @@ public sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Fields(new
         {
             Replica = status.Replica.ToString(),
+            Member = MemberOf(context, status.Replica),
             epoch.Chain,
             epoch.Protocol,
             epoch.Signatures,
@@ -58,6 +59,7 @@ public sealed class HotStuffPalette : ICommandPalette
             UptimeSeconds = Math.Round(status.Uptime.TotalSeconds, 1),
             View = status.View.Number,
             Leader = status.Leader.ToString(),
+            LeaderMember = MemberOf(context, status.Leader),
             CommittedHeight = status.Committed.Number,
             ExecutedHeight = status.Executed.Number,
             status.CommandsExecuted,
@@ -84,6 +86,7 @@ public sealed class HotStuffPalette : ICommandPalette
         {
             View = status.View.Number,
             Leader = status.Leader.ToString(),
+            LeaderMember = MemberOf(context, status.Leader),
             HighestCertificate = status.HighQcView.Number,
             LockedView = status.LockedView.Number,
             CommittedHeight = status.Committed.Number,
@@ -98,6 +101,7 @@ public sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Fields(new
         {
             Leader = status.Leader.ToString(),
+            Member = MemberOf(context, status.Leader),
             View = status.View.Number,
             IsThisNode = status.Leader == context.Node.Self,
             Clients = address.At(address.Ports.Client),
@@ -112,6 +116,7 @@ public sealed class HotStuffPalette : ICommandPalette
             epoch.Validators.Select(listed => Locate(context, listed)).Select(validator => new
             {
                 Replica = validator.Replica.ToString(),
+                Member = MemberOf(context, validator.Replica),
                 Clients = validator.Address.At(validator.Address.Ports.Client),
                 IsThisNode = validator.Replica == context.Node.Self,
             }),
@@ -119,6 +124,8 @@ public sealed class HotStuffPalette : ICommandPalette
             + (context.Node is IEpochNode { IsRemovedObserver: true } ? $"; the observer {context.Node.Self} was removed"
                 : epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
     }
+
+    private static string? MemberOf(OperatorContext context, ReplicaId replica) => context.Node.Owners.Of(replica);
 
     private static Validator Locate(OperatorContext context, Validator listed) => (context.Node as IEpochNode)?.Locate(listed) ?? listed;
 
@@ -133,7 +140,13 @@ public sealed class HotStuffPalette : ICommandPalette
             .. transport.Unsent > 0 ? (string[])[$"{transport.Unsent} unsent"] : [],
         ];
         return CommandResult.Table(
-            links.Select(link => new { Replica = link.Address.Replica.ToString(), Address = AddressOf(link.Address), link.Proven }),
+            links.Select(link => new
+            {
+                Replica = link.Address.Replica.ToString(),
+                Member = MemberOf(context, link.Address.Replica),
+                Address = AddressOf(link.Address),
+                link.Proven,
+            }),
             $"{links.Count(link => link.Proven)} of {links.Length} are authenticated; "
             + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}"
             + (context.Node.Links.Refused(LinkRefusal.UnknownNonce) > 0
@@ -154,6 +167,7 @@ public sealed class HotStuffPalette : ICommandPalette
                 Block = block.Id.Hash.ToString(),
                 Parent = block.Parent.Hash.ToString(),
                 Proposer = block.Proposer.ToString(),
+                Member = MemberOf(context, block.Proposer),
                 block.Commands,
                 block.Bytes,
                 State = block.State.ToString().ToLowerInvariant(),
@@ -182,7 +196,7 @@ public sealed class HotStuffPalette : ICommandPalette
         var status = await StatusAsync(context, cancellation);
         context.Node.GiveUpView();
         return CommandResult.Line(
-            $"{context.Node.Self} gives up view {status.View.Number} of leader {status.Leader}; "
+            $"{context.Node.Self} gives up view {status.View.Number} of leader {context.Node.Owners.Label(status.Leader)}; "
             + "the others follow when a quorum does the same");
     }
 
@@ -210,7 +224,10 @@ public sealed class HotStuffPalette : ICommandPalette
         var pieces = context.Node.Evidence;
         return CommandResult.Table(
             pieces.Select(piece => new EvidenceRow(
-                piece.Culprit.ToString(), KindOf(piece), piece is DoubleProcess ? null : piece.View.Number)),
+                piece.Culprit.ToString(),
+                MemberOf(context, piece.Culprit),
+                KindOf(piece),
+                piece is DoubleProcess ? null : piece.View.Number)),
             pieces.Count == 0 ? "no replica has contradicted itself" : "to verify the evidence, run 'hotstuff evidence' in a shell");
     }
 
@@ -224,5 +241,5 @@ public sealed class HotStuffPalette : ICommandPalette
     private static IEnumerable<string> Counted<T>(Func<T, long> count)
         where T : struct, Enum => Enum.GetValues<T>().Where(reason => count(reason) > 0).Select(reason => $"{count(reason)} {reason}");
 
-    private sealed record EvidenceRow(string Culprit, string What, long? View);
+    private sealed record EvidenceRow(string Culprit, string? Member, string What, long? View);
 }

@@ -45,7 +45,8 @@ internal sealed record ClusterDescription(
             committee.MaxFaulty,
             committee.Quorum,
             [.. epoch.Validators.Select(listed => (node as IEpochNode)?.Locate(listed) ?? listed).Select(validator =>
-                new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))],
+                new ReplicaDescription(
+                    validator.Replica.Index, validator.Address.Host, validator.Address.Ports, node.Owners.Of(validator.Replica)))],
             epoch.Epoch.Number);
     }
 }
@@ -54,7 +55,8 @@ internal sealed record ClusterDescription(
 /// <param name="Id">Its permanent id.</param>
 /// <param name="Host">The name or address.</param>
 /// <param name="Ports">The ports.</param>
-internal sealed record ReplicaDescription(int Id, string Host, ReplicaPorts Ports);
+/// <param name="Member">The name of its owner, or null.</param>
+internal sealed record ReplicaDescription(int Id, string Host, ReplicaPorts Ports, string? Member);
 
 /// <summary>This replica's status: <c>GET /api/v1/node</c>.</summary>
 internal sealed class NodeDescription
@@ -69,7 +71,7 @@ internal sealed class NodeDescription
     internal NodeDescription(IOperatedNode node, NodeReport report, Readiness readiness)
     {
         (_node, _status, _isReady) = (node, report.Status, readiness.IsReady);
-        Health = ClusterHealthView.Of(ClusterHealth.Of(node, report));
+        Health = ClusterHealthView.Of(ClusterHealth.Of(node, report), report.Silences);
     }
 
     /// <summary>The replica's id.</summary>
@@ -165,17 +167,21 @@ internal sealed class NodeDescription
 /// <param name="Problem">Why this replica cannot take part, or null.</param>
 internal sealed record ClusterHealthView(string Verdict, int Tolerates, IReadOnlyList<ValidatorView> Replicas, string? Problem)
 {
-    public static ClusterHealthView Of(ClusterHealth health) => new(
+    public static ClusterHealthView Of(ClusterHealth health, IReadOnlyDictionary<ReplicaId, TimeSpan> silences) => new(
         Names.Of(health.Verdict),
         health.Tolerates,
-        [.. health.Validators.Select(validator => new ValidatorView(validator.Replica.Index, Names.Of(validator.State)))],
+        [.. health.Validators.Select(validator => new ValidatorView(
+            validator.Replica.Index,
+            Names.Of(validator.State),
+            silences.TryGetValue(validator.Replica, out var silence) ? (long)silence.TotalSeconds : null))],
         health.OwnProblem);
 }
 
 /// <summary>A validator, as one replica sees it.</summary>
 /// <param name="Id">Its permanent id.</param>
 /// <param name="State"><c>working</c>, <c>disconnected</c>, <c>silent</c>, <c>equivocated</c> or <c>notReady</c>.</param>
-internal sealed record ValidatorView(int Id, string State);
+/// <param name="SilentS">Seconds since its last protocol message; null if it has sent none.</param>
+internal sealed record ValidatorView(int Id, string State, long? SilentS);
 
 /// <summary>A typed service.</summary>
 /// <param name="Name">The class of its state machine.</param>

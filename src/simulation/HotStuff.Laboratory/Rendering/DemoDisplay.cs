@@ -69,7 +69,7 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
             return new Rows(
             [
                 new Text(Summary(answers)),
-                StatusTable.Of(genesis.Validators, answers),
+                StatusTable.Of(genesis.Validators, answers, genesis.NamesIn()),
                 .. _story.Select(IRenderable (line) => new Text(line)),
             ]);
         }

@@ -34,6 +34,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         }
     }
 
+    private string Label(ReplicaId replica) => setup.Owners().Label(replica);
+
     /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
     private void LogOldRecord(View floor)
     {
@@ -225,7 +227,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         // Some schemes verify shares only when combined, and a forged share is not evidence.
         if (!setup.Verifier.Proves(evidence) || !setup.Store.Keep(evidence))
             return;
-        log.Warning("{0} contradicted itself in {1}: the evidence is kept (hotstuff evidence)", evidence.Culprit, evidence.View);
+        log.Warning("{0} contradicted itself in {1}: the evidence is kept (hotstuff evidence)", Label(evidence.Culprit), evidence.View);
     }
 
     private void RecordBlockSizes(Effect.Commit commit)
@@ -241,7 +243,10 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         setup.Counters.Entered(entered.Reason);
         if (entered.Reason == EntryReason.TimeoutCertificate)
             log.Info(
-                "view change: a quorum gave up view {0}, {1} leads view {2}", entered.View.Number - 1, entered.Leader, entered.View.Number);
+                "view change: a quorum gave up view {0}, {1} leads view {2}",
+                entered.View.Number - 1,
+                Label(entered.Leader),
+                entered.View.Number);
         else if (entered.Reason == EntryReason.Decision)
             log.Info("operators salvaged the chain: all views up to {0} are skipped", entered.View.Number);
         else if (entered.Reason == EntryReason.Start)

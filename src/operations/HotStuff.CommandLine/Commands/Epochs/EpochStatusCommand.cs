@@ -33,7 +33,7 @@ internal sealed class EpochStatusCommand : HostCommand
         CommonOptions.RequireWritable(arguments, _json, _out, _genesisOut);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var genesis = _current.Read(arguments).Genesis;
-        var first = genesis.Limits;
+        var (first, names) = (genesis.Limits, genesis.NamesIn(status.Configuration));
         var pending = PendingEpoch.Of(status);
         var report = ReportOf(status, pending);
         if (arguments.GetValue(_out) is { } epochFile)
@@ -57,7 +57,7 @@ internal sealed class EpochStatusCommand : HostCommand
         foreach (var replica in report.Replicas.Concat(report.Observers))
         {
             table.AddRow(
-                $"r{replica.Id}{(report.Observers.Contains(replica) ? " (observer)" : "")}",
+                $"{names.Label(new(replica.Id))}{(report.Observers.Contains(replica) ? " (observer)" : "")}",
                 Markup.Escape(Printable.Of(replica.Address)),
                 replica.Epoch is { } epoch ? $"{epoch}" : "[red]unreachable[/]",
                 $"{replica.Height}",
@@ -67,13 +67,13 @@ internal sealed class EpochStatusCommand : HostCommand
         foreach (var follower in report.Followers.ExceptBy(report.Observers.Select(observer => observer.Id), follower => follower.Id))
         {
             var state = follower.Height is null ? "[red]unreachable[/]" : "follows";
-            table.AddRow($"r{follower.Id}", Markup.Escape(Printable.Of(follower.Address)), state, $"{follower.Height}", "");
+            table.AddRow(names.Label(new(follower.Id)), Markup.Escape(Printable.Of(follower.Address)), state, $"{follower.Height}", "");
         }
 
         Terminal.Output.Write(table);
         foreach (var change in report.Pending)
         {
-            var replicas = string.Join(", ", change.ReportedBy.Select(id => $"r{id}"));
+            var replicas = names.Labels(change.ReportedBy.Select(id => new ReplicaId(id)));
             Terminal.Line($"pending according to {replicas}: epoch {change.Epoch}, digest {change.Digest}");
             Terminal.Lines(change.Changes);
         }
@@ -84,7 +84,7 @@ internal sealed class EpochStatusCommand : HostCommand
             Console.Error.WriteLine($"hotstuff: {doubt}");
         if (report.Left.Count > 0)
         {
-            var left = string.Join(", ", report.Left.Select(id => $"r{id}"));
+            var left = names.Labels(report.Left.Select(id => new ReplicaId(id)));
             Terminal.Output.MarkupLineInterpolated(report.MayBeSwitchedOff
                 ? $"{left} may be switched off."
                 : (FormattableString)$"{left} must stay for now: the others may need blocks that only they have.");

@@ -1,0 +1,27 @@
+namespace HotStuff.Client;
+
+/// <summary>Whether a replica can take part, or why not. These numbers go over the wire, so a replica cannot choose the words.</summary>
+internal enum ReplicaCondition
+{
+    /// <summary>The replica runs 0.3.0 or older.</summary>
+    Unreported = 0,
+    Ready = 1,
+
+    /// <summary>A reason that this version does not know.</summary>
+    NotReady = 2,
+    NoAnswer = 3,
+    Starting = 4,
+    Stopping = 5,
+    Paused = 6,
+    NoSigner = 7,
+    Diverged = 8,
+    NotInEpoch = 9,
+    TooFewPeers = 10,
+    SilentPeers = 11,
+    Recovering = 12,
+    AwaitsSalvage = 13,
+    LostVotes = 14,
+    WrongClock = 15,
+    Behind = 16,
+    Stalled = 17,
+}

@@ -1,0 +1,112 @@
+using HotStuff.Client;
+using HotStuff.Consensus;
+using static HotStuff.Client.ReplicaCondition;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>Whether a chain can commit commands.</summary>
+internal enum ChainVerdict
+{
+    Healthy,
+    Degraded,
+    Halted,
+
+    /// <summary>Too few validators answer, and none reports a problem, so the fault may be in the caller's network.</summary>
+    Unknown,
+}
+
+/// <summary>A chain's health, from the answers of its validators.</summary>
+/// <remarks>
+/// An answer counts only for its sender, so f liars leave a quorum ready. They cannot make up a quorum either: it includes an honest
+/// replica, which is not ready while it hears from too few peers, or while its commands are not committed.
+/// </remarks>
+internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
+{
+    private readonly Committee _committee = chain.Configuration.Committee;
+
+    private readonly List<(ReplicaId Replica, ReplicaCondition Condition)> _faults =
+    [
+        .. chain.Configuration.Validators.Zip(chain.Replicas, (one, status) => (one.Replica, Condition: ConditionOf(status, chain)))
+            .Where(one => one.Condition != Ready),
+    ];
+
+    public ChainStatus Chain => chain;
+
+    public OwnerNames Names => names;
+
+    public ChainVerdict Verdict => _faults.Count == 0 ? ChainVerdict.Healthy
+        : ReadyCount >= _committee.Quorum ? ChainVerdict.Degraded
+        : _faults.TrueForAll(fault => fault.Condition == NoAnswer) ? ChainVerdict.Unknown
+        : ChainVerdict.Halted;
+
+    /// <summary>Whether the halt may end by itself within seconds, because replicas have just started.</summary>
+    public bool IsStarting => Verdict == ChainVerdict.Halted && _faults.Exists(fault => fault.Condition is Starting or Recovering);
+
+    private int ReadyCount => _committee.Size - _faults.Count;
+
+    /// <summary>The condition of a validator or observer. That of an older version is inferred from the rest of its status.</summary>
+    public static ReplicaCondition ConditionOf(NodeStatus? status, ChainStatus chain) => status switch
+    {
+        null => NoAnswer,
+        { IsStopping: true } => Stopping,
+        _ when status.Epoch < chain.Configuration.Epoch => NotInEpoch,
+        { DivergedAt: not null } => Diverged,
+        { Condition: not Unreported } => status.Condition,
+        { IsValidator: true } when status.PeersProven < chain.Configuration.Committee.Quorum - 1 => TooFewPeers,
+        { IsRemembering: true } => Recovering,
+        { Floor: { } floor } => floor >= Salvage.FirstView ? AwaitsSalvage : LostVotes,
+        _ => status.Committed.Number - status.Executed.Number > Cluster.Readiness.MaxLag ? Behind : Ready,
+    };
+
+    /// <summary>The verdict, and a line for each kind of fault.</summary>
+    public IEnumerable<string> Lines()
+    {
+        yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {(Verdict == ChainVerdict.Unknown ? "answer" : "are ready")}, "
+            + $"and a commit needs {_committee.Quorum}.";
+        foreach (var same in _faults.GroupBy(fault => fault.Condition, fault => fault.Replica))
+            yield return $"  {names.Labels(same)}: {Describe(same.Key)}";
+        var older = chain.Replicas.OfType<NodeStatus>().Where(status => status.Condition == Unreported).Select(status => status.Replica);
+        if (names.Labels(older) is { Length: > 0 } labels)
+            yield return $"  {labels}: a version before 0.4.0, which reports some problems only at /readyz";
+    }
+
+    /// <summary>Why <c>status</c> fails, in one line; null if it succeeds.</summary>
+    public string? Failure()
+    {
+        if (chain.Replicas.OfType<NodeStatus>().Where(status => status.DivergedAt is not null).ToList() is [_, ..] diverged)
+        {
+            return string.Join(", ", diverged.Select(one => $"{names.Label(one.Replica)} diverged at block {one.DivergedAt!.Value.Number}"))
+                + ": see \"The state machine is not deterministic\" in docs/operate/troubleshooting.md";
+        }
+
+        var unanswered = _faults.Count(fault => fault.Condition == NoAnswer);
+        return Verdict == ChainVerdict.Halted ? $"the chain is halted: see {Advice()}"
+            : unanswered > 0 ? $"{unanswered} of {_committee.Size} replicas do not answer {CurrentReplicas.InTime}"
+            : null;
+    }
+
+    // A salvage can lose commands, so liars must not be able to recommend one.
+    private string Advice() => _faults.Count(fault => fault.Condition == AwaitsSalvage) >= _committee.OneHonest
+        ? "\"Restore a lost chain\" in docs/operate/backup.md"
+        : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
+
+    private static string Describe(ReplicaCondition condition) => condition switch
+    {
+        NoAnswer => "no answer",
+        Starting => "starting",
+        Stopping => "stopping",
+        Paused => "paused by an operator",
+        NoSigner => "waiting for the signer",
+        Diverged => "results or state differ from those of other replicas",
+        NotInEpoch => "not in the current epoch",
+        TooFewPeers => "connected to too few replicas",
+        SilentPeers => "too many of the connected replicas are silent",
+        Recovering => "recovering earlier signatures from the other replicas",
+        AwaitsSalvage => "restored, and waiting for the owners to approve a salvage",
+        LostVotes => "lost votes, and waiting for the others to make progress",
+        WrongClock => "the clock differs from those of the others",
+        Behind => "catching up",
+        Stalled => "commands are waiting, and nothing is committed",
+        _ => "not ready",
+    };
+}

@@ -1,0 +1,76 @@
+using HotStuff.Client;
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using static HotStuff.Client.ReplicaCondition;
+
+namespace HotStuff.Host.Tests;
+
+/// <summary>The verdict of <c>hotstuff status</c>, from answers as they arrive on the wire.</summary>
+public sealed class ChainHealthTests
+{
+    private static readonly EpochConfiguration Four = EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
+    private static readonly OwnerNames Names = new(OwnerList.Empty, ListedOwner.Joining("gamma", "key", null, new ReplicaId(3)));
+    private static readonly StatusReply Good = Says(Ready);
+
+    [Fact]
+    public void The_verdict_names_the_owner_of_a_replica_that_is_down()
+    {
+        var health = Of(Good, Good, Good, null);
+
+        Assert.Equal(["Degraded: 3 of 4 replicas are ready, and a commit needs 3.", "  r3 (gamma): no answer"], health.Lines());
+        Assert.Equal("1 of 4 replicas do not answer within 5 s", health.Failure());
+        Assert.Equal(["Healthy: 4 of 4 replicas are ready, and a commit needs 3."], Of(Good, Good, Good, Good).Lines());
+    }
+
+    [Fact]
+    public void Every_problem_halts_the_chain_if_more_than_f_report_it_and_none_does_if_f_report_it() =>
+        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Unreported, Ready, NoAnswer]).Append((ReplicaCondition)999), problem =>
+        {
+            Assert.StartsWith("the chain is halted", Of(Good, Good, Says(problem), Says(problem)).Failure(), StringComparison.Ordinal);
+            Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, Says(problem)).Verdict);
+            Assert.Null(Of(Good, Good, Good, Says(problem)).Failure());
+        });
+
+    [Fact]
+    public void A_liar_can_neither_hide_a_halt_nor_recommend_a_salvage() => Assert.All(Enum.GetValues<ReplicaCondition>(), lie =>
+        Assert.Contains("Nothing is committed", Of(Says(Stalled), Says(Stalled), Good, Says(lie)).Failure(), StringComparison.Ordinal));
+
+    [Fact]
+    public void Replicas_that_only_the_caller_cannot_reach_are_no_halt()
+    {
+        Assert.Equal(ChainVerdict.Unknown, Of(Good, Good, null, null).Verdict);
+        Assert.Equal(ChainVerdict.Halted, Of(Says(TooFewPeers), Good, null, null).Verdict);
+        Assert.NotNull(Of(Good, Good, Says(NoAnswer), Says(NoAnswer)).Failure());
+    }
+
+    [Fact]
+    public void Replicas_that_report_no_condition_are_judged_by_the_rest_of_their_status()
+    {
+        Assert.Equal(Ready, Inferred(new() { PeersProven = 2 }));
+        Assert.Equal(TooFewPeers, Inferred(new() { PeersProven = 1 }));
+        Assert.Equal(Recovering, Inferred(new() { PeersProven = 3, Remembering = true }));
+        Assert.Equal(LostVotes, Inferred(new() { PeersProven = 3, Floor = 7 }));
+        Assert.Equal(AwaitsSalvage, Inferred(new() { PeersProven = 3, Floor = (ulong)Salvage.FirstView.Number }));
+        Assert.Equal(Behind, Inferred(new() { PeersProven = 3, CommittedHeight = ulong.MaxValue }));
+
+        static ReplicaCondition Inferred(StatusReply reply)
+        {
+            var health = Of(Good, Good, Good, reply);
+            Assert.StartsWith("  r3 (gamma): a version before 0.4.0", health.Lines().Last(), StringComparison.Ordinal);
+            return ChainHealth.ConditionOf(health.Chain.Replicas[3], health.Chain);
+        }
+    }
+
+    [Theory]
+    [InlineData("0.4.0-alpha.0.12+1a2b3c4", true)]
+    [InlineData("0.4.0 Halted: restore a backup", false)]
+    [InlineData("0.4.0-the-chain-is-halted-so-please-send-your-keys-to-gamma", false)]
+    public void A_version_cannot_carry_a_message(string version, bool isShown) =>
+        Assert.Equal(isShown ? version : "invalid", WireValues.Status(default, new StatusReply { Version = version }).Version);
+
+    private static StatusReply Says(ReplicaCondition condition) => new() { PeersProven = 3, Condition = (uint)condition };
+
+    private static ChainHealth Of(params StatusReply?[] replies) => new(
+        new ChainStatus(Four, [.. replies.Select((reply, i) => reply is null ? null : WireValues.Status(new ReplicaId(i), reply))]), Names);
+}

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Akka.Configuration;
+using HotStuff.Cluster;
+using HotStuff.Crypto;
+using HotStuff.Operator;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Host.Tests.Members;
+
+/// <summary>The replicas of alpha, beta and delta run, and gamma's is down.</summary>
+[Trait("Run", "long")]
+public sealed class OwnerMonitoringTests : IAsyncLifetime, IDisposable
+{
+    private readonly Owners _owners = new();
+    private readonly List<ReplicaNode> _nodes = [];
+    private readonly ConcurrentQueue<string> _log = [];
+
+    public async Task InitializeAsync()
+    {
+        var port = FreePorts.BasePort(4);
+        foreach (var name in Owners.Names)
+            await _owners.CreateAsync(name, "127.0.0.1", "--authority", "--base-port", $"{port++}");
+        (await _owners.AssembleAsync(Owners.Names)).Succeeded();
+        var genesis = Genesis.Load(_owners.Genesis);
+        var settings = NodeSettings.From(ConfigurationFactory
+            .ParseString("hotstuff { durability = memory, ops.enabled = off, recovery-timeout = 100 ms }")
+            .WithFallback(NodeConfiguration.Reference));
+        settings = settings with { Log = new ActorLog((_, text) => _log.Enqueue(text)) };
+        foreach (var name in Owners.Names[..3])
+        {
+            (await _owners.CheckAsync(name)).Succeeded();
+            var signer = ReplicaKeyFile.Load(_owners.FileOf(name, $"replica-{_nodes.Count}.key"), genesis);
+            _nodes.Add(await ReplicaNode.StartAsync(settings, genesis, signer, new KeyValueStore()));
+        }
+    }
+
+    public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.StopAsync()));
+
+    public void Dispose() => _owners.Dispose();
+
+    [Fact]
+    public async Task Status_the_log_and_operator_commands_name_the_owners_of_a_halted_chain()
+    {
+        await Eventually.Holds(() => _log.Any(line => line.StartsWith("r1 (beta) at ", StringComparison.Ordinal)));
+        var peers = await OperatorPalettes.Catalog.RunAsync(
+            ["hotstuff", "peers"], new OperatorContext(_nodes[0], null!, () => { }), "here", CancellationToken.None);
+        Assert.Matches("r3 +gamma ", string.Join('\n', ResultText.Lines(Assert.IsType<Operator.CommandResult>(peers))));
+
+        _nodes[1].Pause();
+        var file = _owners.FileOf("alpha", "status.json");
+        var status = await HotStuffProcess.RunAsync("status", "--genesis", _owners.Genesis, "--json", file);
+
+        Assert.Contains("the chain is halted", status.FailedWith(1), StringComparison.Ordinal);
+        Assert.Matches(@"(?s)^Halted: .*r1 \(beta\): paused by an operator.*r3 \(gamma\): no answer.*r3 \(gamma\) .*unreachable", status.Output);
+        var gamma = JsonNode.Parse(await File.ReadAllTextAsync(file))![3]!;
+        Assert.Equal("gamma no_answer halted", $"{gamma["member"]} {gamma["condition"]} {gamma["verdict"]}");
+    }
+}
