@@ -4,13 +4,31 @@
 groups:
   - name: hotstuff
     rules:
+      # 1 or 0 for each scraped validator, even if it is down.
+      - record: hotstuff:validator_ready
+        expr: >
+          max by (job, instance) (hotstuff_ready or up{job=~"hotstuff.*"} == 0)
+          unless on (job, instance) last_over_time(hotstuff_voting[2d]) == 0
+
       - alert: HotStuffNoReplicaReady
-        expr: max by (job) (hotstuff_ready or up{job=~"hotstuff.*"} == 0) == 0
+        # The chain survives the loss of f validators, so an owner who scrapes only that many cannot conclude a halt. If unknown, f is 1.
+        expr: >
+          max by (job) (hotstuff:validator_ready) == 0
+          and count by (job) (hotstuff:validator_ready)
+          > (min by (job) (last_over_time(hotstuff_max_faulty[2d])) or group by (job) (hotstuff:validator_ready))
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: No replica of {{ $labels.job }} is ready. Clients get no responses.
           manual: docs/operate/troubleshooting.md#nothing-is-committed
+
+      - alert: HotStuffNoQuorum
+        expr: max by (job) (sum by (job, instance) (hotstuff_validator_working) - on (job, instance) hotstuff_quorum) < 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: None of your replicas of {{ $labels.job }} sees a working quorum. The chain is halted, or they are cut off from it.
+          manual: docs/operate/monitoring.md#ask-all-replicas
 
       - alert: HotStuffNothingCommitted
         expr: max by (job) (rate(hotstuff_commands_total[3m])) == 0 and max by (job) (min_over_time(hotstuff_pending_commands[3m])) > 0
@@ -97,6 +115,18 @@ groups:
           summary: "{{ $labels.instance }} is down."
           manual: docs/operate/troubleshooting.md#a-node-does-not-start
 
+      - alert: HotStuffPeerDown
+        # Replicas that this Prometheus scrapes have their own alerts.
+        expr: >
+          max by (job, validator, member) (hotstuff_validator_working) == 0
+          unless on (job, validator)
+          label_replace(last_over_time(hotstuff_voting[2d]) and on (job, instance) up, "validator", "$1", "replica", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.validator }}{{ with $labels.member }} ({{ . }}){{ end }} of {{ $labels.job }} is disconnected or silent. Tell its owner."
+          manual: docs/operate/monitoring.md#ask-all-replicas
+
       - alert: HotStuffReplicaNotReady
         expr: hotstuff_ready == 0
         for: 5m
@@ -106,11 +136,14 @@ groups:
           manual: docs/reference/http-api.md#health-and-readiness
 
       - alert: HotStuffReplicaBehind
-        expr: max by (job) (hotstuff_executed_height offset 1m) - on (job) group_right () hotstuff_executed_height > 0
+        # The committed height gives a replica that is scraped alone something to compare with.
+        expr: >
+          max by (job) (hotstuff_committed_height offset 1m or hotstuff_executed_height offset 1m)
+          - on (job) group_right () hotstuff_executed_height > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is a minute or more behind the others, by {{ $value }} blocks."
+          summary: "{{ $labels.instance }} is a minute or more behind the chain, by {{ $value }} blocks."
           manual: docs/operate/troubleshooting.md#a-replica-stays-behind
 
       - alert: HotStuffClockWrong

@@ -73,6 +73,131 @@ tests:
           - { labels: '{alertname="HotStuffNoReplicaReady"}', value: 1 }
           - { labels: '{alertname="HotStuffReplicaDown"}', value: 2 }
 
+  - name: an owner's only validator and its observer are down, which does not halt the chain
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
+      - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="b", replica="r4"}', values: '0x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="b", replica="r4"}', values: '1x5 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaDown"}', value: 2 }
+
+  - name: an owner's two validators of seven are down
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '2x5 stale' }
+      - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="b", replica="r1"}', values: '2x5 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaDown"}', value: 2 }
+
+  - name: the only validator of a chain is down
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '0x5 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaDown"}', value: 1 }
+          - { labels: '{alertname="HotStuffNoReplicaReady"}', value: 1 }
+
+  - name: an owner pauses its only replica
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
+      - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r1", member="beta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r2", member="delta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r3", member="gamma"}', values: '1x30' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x5 0x25' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaNotReady"}', value: 1 }
+
+  - name: an owner sees that another member's replica is down
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
+      - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r1", member="beta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r2", member="delta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r3", member="gamma"}', values: '1x5 0x25' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffPeerDown", member="gamma"}', value: 1 }
+
+  - name: a replica that is scraped and down has only one alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
+      - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r1", member="beta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r2", member="delta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r3", member="gamma"}', values: '1x5 0x25' }
+      - { series: 'up{job="hotstuff", instance="d"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="d", replica="r3"}', values: '1x5 stale' }
+      - { series: 'hotstuff_max_faulty{job="hotstuff", instance="d", replica="r3"}', values: '1x5 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaDown"}', value: 1 }
+
+  - name: an owner sees two members fall silent on an idle chain
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
+      - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r1", member="beta"}', values: '1x30' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r2", member="delta"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r3", member="gamma"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffPeerDown", member="gamma"}', value: 1 }
+          - { labels: '{alertname="HotStuffPeerDown", member="delta"}', value: 1 }
+          - { labels: '{alertname="HotStuffNoQuorum"}', value: 1 }
+
+  - name: an owner's only replica executes more slowly than the chain commits
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_committed_height{job="hotstuff", instance="a", replica="r0"}', values: '0+10x30' }
+      - { series: 'hotstuff_executed_height{job="hotstuff", instance="a", replica="r0"}', values: '0+8x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname, member) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaBehind"}', value: 1 }
+
   - name: too few are connected
     interval: 1m
     input_series:

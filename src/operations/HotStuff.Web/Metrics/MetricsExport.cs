@@ -18,6 +18,8 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
         .AddView(instrument => metrics.IsOfAnotherNode(instrument) ? MetricStreamConfiguration.Drop
             : instrument is Histogram<double> or Histogram<int> ? null
+            : instrument.Name is NodeMetrics.ValidatorWorking
+                ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics.RequestSeries) }
             : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })

@@ -14,6 +14,7 @@ internal sealed class NodeMetrics : IDisposable
 {
     public const string Requests = "hotstuff.requests";
     public const string RequestTime = "hotstuff.request_time";
+    public const string ValidatorWorking = "hotstuff.validator_working";
 
     private readonly Meter _meter = new(NodeInstruments.MeterName);
     private readonly NodeObserver _observer;
@@ -28,6 +29,7 @@ internal sealed class NodeMetrics : IDisposable
         _replica = NodeInstruments.Tag(node.Self);
         RequestSeries = (node.Counters.Requests?.Labels.Names.Count ?? 0) * RequestCounters.Outcomes.Count;
         ObserveProtocol();
+        ObserveValidators(node);
         ObserveHoldings();
         ObserveRefusals(node);
         ObserveRequests(node.Counters);
@@ -89,6 +91,27 @@ internal sealed class NodeMetrics : IDisposable
         StatusCounter("hotstuff.commands", "{command}", "Commands executed", status => status.CommandsExecuted);
         StatusCounter(
             "hotstuff.duplicates", "{command}", "Duplicate commands that were not executed again", status => status.Duplicates);
+    }
+
+    /// <summary>These let an owner monitor the chain from its own replica alone.</summary>
+    private void ObserveValidators(IOperatedNode node)
+    {
+        Gauge("hotstuff.voting", null, "1 if the replica is a validator of the current epoch, else 0", () => IsVoting() ? 1 : 0);
+        Gauge("hotstuff.quorum", "{validator}", "Validators that a commit needs", () => node.Configuration.Committee.Quorum);
+        Gauge("hotstuff.max_faulty", "{validator}", "Faulty validators that are tolerated", () => node.Configuration.Committee.MaxFaulty);
+        _meter.CreateObservableGauge(
+            ValidatorWorking,
+            () => _report is { } report && IsVoting() ? node.Configuration.Committee.Members.Select(one => Working(one, report)) : [],
+            unit: null,
+            "1 if the validator is connected and sends protocol messages, or is this replica and can vote, else 0");
+
+        bool IsVoting() => node.Configuration.Committee.Contains(node.Self);
+
+        Measurement<long> Working(Consensus.ReplicaId validator, NodeReport report) => new(
+            (validator == node.Self ? ClusterHealth.Of(node, report).OwnProblem is null : report.Hears(validator)) ? 1 : 0,
+            _replica,
+            new("validator", validator.ToString()),
+            new("member", node.Owners.Of(validator) ?? ""));
     }
 
     private void ObserveHoldings()
