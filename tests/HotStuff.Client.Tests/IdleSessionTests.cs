@@ -56,6 +56,27 @@ public sealed class IdleSessionTests
         Assert.True(client.ClientId.Birth > first.Birth, $"{client.ClientId.Birth} is not after {first.Birth}");
     }
 
+    [Theory]
+    [InlineData(CallerKind.Scheduler)]
+    [InlineData(CallerKind.Context)]
+    public async Task Others_are_served_when_the_caller_that_ends_a_pause_cancels_and_is_stopped(CallerKind kind)
+    {
+        await using var cluster = await StartAsync();
+        await using var client = await ConnectAsync(cluster);
+        await client.SubmitAsync(Command).Soon();
+        Pass(cluster);
+        using var cancellation = new CancellationTokenSource();
+
+        var other = await StoppedCaller.Start(kind, () =>
+        {
+            _ = client.SubmitAsync(Command, cancellation.Token).AsTask();
+            cancellation.Cancel();
+            return Task.Run(() => client.SubmitAsync(Command).AsTask());
+        });
+
+        Assert.Equal(CommandStatus.Executed, other.Status);
+    }
+
     [Fact]
     public async Task A_session_is_kept_while_a_command_is_in_flight()
     {
