@@ -171,7 +171,7 @@ groups:
           manual: docs/operate/troubleshooting.md#a-replica-contradicted-itself
 
       - alert: HotStuffCertificateEnds
-        expr: hotstuff_expiry_timestamp_seconds{of=~".+Certificate"} - time() < 7 * 86400
+        expr: hotstuff_expiry_timestamp_seconds{of=~".+Certificate"} - time() < 21 * 86400
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -179,9 +179,9 @@ groups:
           manual: docs/operate/operations.md#change-certificates-and-tokens
 
       - alert: HotStuffGrantEnds
-        expr: hotstuff_expiry_timestamp_seconds{of="gatewayGrant"} - time() < 7 * 86400
+        expr: hotstuff_expiry_timestamp_seconds{of=~".+Grant"} - time() < 21 * 86400
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The grant of the HTTP gateway of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
-          manual: docs/build/rights.md#give-clients-rights
+          summary: A grant of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
+          manual: docs/deploy/production.md#renew-certificates-and-grants

@@ -14,6 +14,8 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     private volatile HotStuffClient? _client;
     private Task<HotStuffClient>? _attempt;
 
+    internal ClientOptions Options => options;
+
     HostRuntime IHostedClient.Runtime => options.Runtime;
 
     /// <inheritdoc/>
@@ -92,7 +94,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
 
     Sessions.Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => (_client as IHostedClient)?.TrySubscribe(topic, after);
 
-    private async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
+    internal async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
         var client = _client ?? await ConnectAsync(cancellationToken);

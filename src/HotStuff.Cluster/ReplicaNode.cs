@@ -8,6 +8,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster;
 

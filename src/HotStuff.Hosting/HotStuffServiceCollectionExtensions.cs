@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -40,6 +41,7 @@ public static class HotStuffServiceCollectionExtensions
         services.TryAddSingleton<ClientConfiguration>();
         services.TryAddSingleton<IHotStuffClient>(
             provider => new ReconnectingClient(provider.GetRequiredService<ClientConfiguration>().Read()));
+        AddGrant(services);
         return services.AddHostedService<ClientCheck>();
     }
 
@@ -79,6 +81,16 @@ public static class HotStuffServiceCollectionExtensions
     }
 
     internal static IServiceCollection AddTicker(this IServiceCollection services) => services.AddTypedClient().AddHostedService<Ticker>();
+
+    private static void AddGrant(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(HostedGrant)))
+            return;
+        services.AddSingleton<HostedGrant>().AddHostedService(provider => provider.GetRequiredService<HostedGrant>());
+        // Mapping an endpoint reads these options. That must not create the client, because an offline run has no genesis file.
+        services.AddOptions<HealthCheckServiceOptions>().Configure(health => health.Registrations.Add(new HealthCheckRegistration(
+            "hotstuff-grant", provider => provider.GetRequiredService<HostedGrant>(), HealthStatus.Unhealthy, ["ready"])));
+    }
 
     private static void AddConfiguration(IServiceCollection services)
     {

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text.Unicode;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence;
 using HotStuff.Client;
 using HotStuff.Consensus;
@@ -29,7 +30,7 @@ internal sealed class StoreClient
         _client = new(() =>
         {
             settings.RefuseUnused(system.Settings.Config, hasOwnClient: setup is not null);
-            return setup?.Client ?? Connect(settings.Load());
+            return setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient)));
         });
         Clock = setup?.Clock ?? TimeProvider.System;
         Follower = new Follower(this);
@@ -155,8 +156,9 @@ internal sealed class StoreClient
         }
     }
 
-    private ReconnectingClient Connect(ClientOptions options)
+    private ReconnectingClient Connect(ClientOptions options, ILoggingAdapter log)
     {
+        options.Credentials?.Watch(line => log.Warning("{0}", line), line => log.Info("{0}", line));
         var client = new ReconnectingClient(options with { HistoryChanged = _ => NoteRestore() });
         Stopped.Register(() => _ = CloseAsync());
         return client;

@@ -53,6 +53,21 @@ public sealed class CommandSecurityTests : IDisposable
     }
 
     [Fact]
+    public async Task Replaced_trusted_certificates_are_used_without_a_restart()
+    {
+        var time = new ManualTime(DateTimeOffset.UtcNow);
+        await using var host = await StartAsync();
+        using var security = new CommandSecurity(InDirectory("operator.pem"), InDirectory("operator.key"), InDirectory("strangers.pem"), time);
+        await Assert.ThrowsAsync<CommandConnectionException>(() => host.ConnectAsync(security: security));
+
+        File.Copy(InDirectory("trusted.pem"), InDirectory("strangers.pem"), overwrite: true);
+        time.Advance(TimeSpan.FromSeconds(6));
+
+        await using var client = await host.ConnectAsync(security: security);
+        Assert.NotNull(await client.RunAsync(["log", "level"], _ => { }));
+    }
+
+    [Fact]
     public async Task Issuer_URLs_in_a_certificate_are_never_fetched()
     {
         using var address = new IssuerAddress();

@@ -4,6 +4,7 @@ using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Testing;
 

@@ -68,7 +68,7 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData(-5, -2, "expired on")]
     [InlineData(1, 5, "is not valid before")]
     [Trait("Run", "long")]
-    public async Task An_invalid_certificate_replaces_no_valid_one_and_is_logged_within_half_a_minute(int from, int until, string problem)
+    public void An_invalid_certificate_replaces_no_valid_one_and_is_logged_within_half_a_minute(int from, int until, string problem)
     {
         var (time, log) = (new ManualTime(Now), new List<string>());
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -77,8 +77,7 @@ public sealed class CertificateFileTests : IDisposable
         using var renewed = Issue("CN=renewed", key);
         Write(old.ExportCertificatePem(), key);
         using var file = CertificateFile.Load(Certificate, Key, time);
-        file.Renewed = log.Add;
-        await using var watch = new CertificateWatch([file.Problem], log.Add, time);
+        using var watch = new CredentialWatch([(Expiring.HttpCertificate, file)], log.Add, log.Add, time);
 
         Write(invalid.ExportCertificatePem(), key);
         time.Advance(TimeSpan.FromSeconds(30));
@@ -125,8 +124,8 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData(-80, 11, null)]
-    [InlineData(-80, 9, "expires on 2026-01-10 00:00 UTC")]
+    [InlineData(-300, 31, null)]
+    [InlineData(-300, 29, "expires on 2026-01-30 00:00 UTC")]
     [InlineData(-4, 2, null)]
     [InlineData(-5, 1, "expires on 2026-01-02 00:00 UTC")]
     [InlineData(-5, -1, "expired on 2025-12-31 00:00 UTC")]
@@ -135,15 +134,17 @@ public sealed class CertificateFileTests : IDisposable
     {
         var now = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-        Assert.Equal(problem, new CertificateValidity(now.AddDays(from), now.AddDays(until)).ProblemAt(now));
+        Assert.Equal(problem, new Validity(now.AddDays(from), now.AddDays(until)).ProblemAt(now));
     }
 
     [Fact]
-    public async Task A_certificate_problem_is_logged_at_startup_on_change_and_once_a_day()
+    public void A_certificate_problem_is_logged_at_startup_on_change_and_once_a_day()
     {
         string? problem = null;
         var log = new List<string>();
-        await using var watch = new CertificateWatch([() => problem, () => "expired"], log.Add, _time);
+        using var watch = new CredentialWatch(
+            [(Expiring.HttpCertificate, new Troubled(() => problem)), (Expiring.ClientGrant, new Troubled(() => "expired"))],
+            log.Add, log.Add, _time);
         Assert.Equal(["expired"], log);
 
         _time.Advance(TimeSpan.FromHours(2));
@@ -226,5 +227,14 @@ public sealed class CertificateFileTests : IDisposable
         File.WriteAllText(Key, key.ExportPkcs8PrivateKeyPem());
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(Key, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+
+    private sealed class Troubled(Func<string?> problem) : ICredential
+    {
+        public Action<string>? Renewed { get; set; }
+
+        public DateTimeOffset Expiry => Now;
+
+        public string? Problem() => problem();
     }
 }

@@ -28,6 +28,7 @@ public sealed class CallerContextTests : IDisposable
     [Theory]
     [InlineData(CallerKind.Scheduler)]
     [InlineData(CallerKind.Context)]
+    [Trait("Run", "long")]
     public async Task Every_call_completes_without_its_caller(CallerKind kind)
     {
         _kind = kind;

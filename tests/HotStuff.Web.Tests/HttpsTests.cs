@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Cluster;
+using HotStuff.Transport;
 
 namespace HotStuff.Web.Tests;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.Transport;
 
 namespace HotStuff.Web.Tests;
 

@@ -312,19 +312,20 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffEvidence"}', value: 1 }
 
-  - name: certificates and a grant end
+  - name: certificates and grants end
     interval: 1m
     input_series:
-      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="httpCertificate"}', values: '608400x90' }
-      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="commandsCertificate"}', values: '608400x90' }
-      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="gatewayGrant"}', values: '608400x90' }
+      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="httpCertificate"}', values: '1818000x90' }
+      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="commandsCertificate"}', values: '1818000x90' }
+      - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="gatewayGrant"}', values: '1818000x90' }
+      - { series: 'hotstuff_expiry_timestamp_seconds{job="shop", instance="b", name="shop", of="clientGrant"}', values: '1818000x90' }
     promql_expr_test:
       - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2h]))', eval_time: 60m, exp_samples: [] }
       - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2h]))'
         eval_time: 75m
         exp_samples:
           - { labels: '{alertname="HotStuffCertificateEnds"}', value: 2 }
-          - { labels: '{alertname="HotStuffGrantEnds"}', value: 1 }
+          - { labels: '{alertname="HotStuffGrantEnds"}', value: 2 }
 
   - name: a disk is almost full
     interval: 1m

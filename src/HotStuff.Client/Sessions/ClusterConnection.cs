@@ -90,6 +90,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
             return;
         await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
+        Commands.RefreshGrant();
         Commands.Begin(ClientIdentity.Signed(_options, _heights));
         // Open the session now, because replicas announce new epochs only to open sessions.
         Commands.Open();
@@ -253,6 +254,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Commands.Tick();
         Addresses.Advance();
         TryEnterLaterEpoch();
+        Commands.RefreshGrant();
     }
 
     /// <summary>Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired.</summary>
@@ -265,6 +267,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         {
             HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
             Subscriptions.EndAll();
+            Commands.RefreshGrant();
         }
 
         if (_quorum.Task.IsCompleted || _epochTracker.IsComparing)

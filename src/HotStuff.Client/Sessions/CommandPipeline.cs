@@ -180,7 +180,7 @@ internal sealed class CommandPipeline : IDisposable
     /// <returns>Whether to retry the query.</returns>
     public async Task<bool> UseGrantAgainAsync(HotStuffClientException denied, CancellationToken cancellation)
     {
-        if (_options.Credentials is not { } credentials || !GrantPresenter.IsGrantMissing(denied))
+        if (_sessions.Grant is null || !GrantPresenter.IsGrantMissing(denied))
             return false;
         var identity = _batcher.Identity;
         Task begun;
@@ -195,7 +195,7 @@ internal sealed class CommandPipeline : IDisposable
             return true;
         try
         {
-            await SubmitAsync(credentials.UseIn(Committee.Chain, Client), cancellation);
+            await SubmitAsync(_sessions.Grant.UseIn(Committee.Chain, Client), cancellation);
         }
         catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.SessionExpired)
         {
@@ -262,6 +262,18 @@ internal sealed class CommandPipeline : IDisposable
             _sender.SendDue();
         }
 
+        deliveries.Flush(_delivering);
+    }
+
+    /// <summary>Switches to a renewed grant, if there is one.</summary>
+    public void RefreshGrant()
+    {
+        if (_options.Credentials is not { } credentials)
+            return;
+        credentials.Refresh(_links.Current.Configuration);
+        var deliveries = new Deliveries();
+        lock (_lock)
+            _sessions.RenewIfGrantIsOld(deliveries);
         deliveries.Flush(_delivering);
     }
 

@@ -16,7 +16,7 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
     /// Presents the grant in a new session. Other commands wait until the task completes, because they could overtake the grant. Requires
     /// the lock.
     /// </summary>
-    public async Task PresentAsync(ClientIdentity identity, ClientCredentials credentials)
+    public async Task PresentAsync(ClientIdentity identity, GrantedKey grant)
     {
         await CallerContext.LeaveAsync();
         admission.IsPaused = true;
@@ -27,7 +27,7 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
             {
                 if (identity != batcher.Identity || admission.ClosedBy is not null)
                     return;
-                batcher.Append(credentials.UseIn(options.Genesis.ChainId, identity.Client), completion, tag: 0, index: 0);
+                batcher.Append(grant.UseIn(options.Genesis.ChainId, identity.Client), completion, tag: 0, index: 0);
                 batcher.ScheduleFlush();
             }
 

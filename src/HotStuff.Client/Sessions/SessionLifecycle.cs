@@ -1,6 +1,8 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Begins a client's sessions, and replaces a session that has expired or may have expired while it was idle.</summary>
+/// <summary>Begins a client's sessions, and replaces one that has expired, may have expired while idle, or has an old grant.</summary>
 /// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandPipeline"/>.</remarks>
 internal sealed class SessionLifecycle(
     ClientOptions options,
@@ -18,16 +20,28 @@ internal sealed class SessionLifecycle(
 
     private readonly TimeProvider _time = options.TimeProvider;
     private long _usedAt;
+    private (Task Done, Epoch Epoch) _presented = (Task.CompletedTask, default);
+    private (long Since, TaskCompletionSource Done)? _draining;
 
     /// <summary>Completes when the session may submit commands, or fails with the replicas' reason.</summary>
     public Task Begun { get; private set; } = Task.CompletedTask;
 
+    /// <summary>The grant of the current session; null without credentials, and before the first session.</summary>
+    public GrantedKey? Grant { get; private set; }
+
+    // A later epoch may have the authority of a grant that was denied.
+    private bool HasOldGrant => Grant is not null
+        && (Grant != options.Credentials?.File.InUse || (_presented.Done.IsFaulted && _presented.Epoch < links.Current.Epoch));
+
     public void Begin(ClientIdentity identity)
     {
+        EndDraining();
         batcher.SwitchTo(identity);
         _usedAt = _time.GetTimestamp();
         admission.IsPaused = false;
-        Begun = options.Credentials is { } credentials ? Observed(grants.PresentAsync(identity, credentials)) : Task.CompletedTask;
+        Grant = options.Credentials?.File.InUse;
+        Begun = Grant is null ? Task.CompletedTask : Observed(grants.PresentAsync(identity, Grant));
+        _presented = (Begun, links.Current.Epoch);
     }
 
     /// <summary>Records the timestamp of a reply, which shows that the replicas still served the session.</summary>
@@ -52,7 +66,27 @@ internal sealed class SessionLifecycle(
         if (!mayExpire || admission.IsPaused || !window.IsEmpty || _time.GetElapsedTime(_usedAt) < MaxIdle)
             return;
         admission.IsPaused = true;
-        Begun = Observed(RenewAfterIdleAsync());
+        Begun = Observed(RenewAfterIdleAsync(Task.CompletedTask));
+    }
+
+    /// <summary>
+    /// Begins a session for a renewed grant, because a session cannot change its owner. New commands wait for those in flight, so that
+    /// none loses its result. Call it periodically.
+    /// </summary>
+    public void RenewIfGrantIsOld(Deliveries deliveries)
+    {
+        if (HasOldGrant && !admission.IsPaused && admission.ClosedBy is null)
+        {
+            admission.IsPaused = true;
+            _draining = (_time.GetTimestamp(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            Begun = Observed(RenewAfterIdleAsync(_draining.Value.Done.Task));
+        }
+
+        if (_draining is var (since, _) && (window.IsEmpty || _time.GetElapsedTime(since) >= options.OverallTimeout))
+        {
+            batcher.FailAll(ClientFailure.SessionExpired, deliveries);
+            EndDraining();
+        }
     }
 
     // Only the first session is always awaited, by ConnectAsync. When a later one fails, so do its commands.
@@ -68,10 +102,17 @@ internal sealed class SessionLifecycle(
         }
     }
 
-    private async Task RenewAfterIdleAsync()
+    private void EndDraining()
+    {
+        _draining?.Done.SetResult();
+        _draining = null;
+    }
+
+    private async Task RenewAfterIdleAsync(Task drained)
     {
         await CallerContext.LeaveAsync();
         var idle = batcher.Identity;
+        await drained;
         try
         {
             await queries.AskHeightsAsync(TakeHeights);
@@ -98,12 +139,12 @@ internal sealed class SessionLifecycle(
         admission.IsPaused = false;
         _usedAt = _time.GetTimestamp();
         // If the chain has not advanced, the session cannot have been evicted.
-        var mayBeEvicted = heights.Known != window.Executed;
-        if (mayBeEvicted)
+        var isOver = heights.Known != window.Executed || HasOldGrant;
+        if (isOver)
             BeginNext();
         admission.Admit();
         batcher.Flush();
-        return mayBeEvicted ? Begun : Task.CompletedTask;
+        return isOver ? Begun : Task.CompletedTask;
     }
 
     /// <summary>Records reported heights; true if they suffice.</summary>

@@ -6,6 +6,7 @@ using HotStuff.Client;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster;
 
@@ -65,7 +66,7 @@ public interface IOperatedNode : IOpsMember
     /// <summary>The replica's state and blocks; null if they cannot be inspected.</summary>
     internal InspectedReplica? Inspected => null;
 
-    /// <summary>Expiry times of the certificates and grants in use. Each port registers its own.</summary>
+    /// <summary>Expiry times of the certificates and grants in use.</summary>
     internal ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries => [];
 
     /// <summary>Reports the replica's status. The optional digest costs a pass over the state.</summary>
@@ -151,15 +152,3 @@ public enum BlockState
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockDescription(
     BlockId Id, BlockId Parent, Height Height, View View, ReplicaId Proposer, int Commands, int Bytes, BlockState State);
-
-/// <summary>A node's credentials that expire.</summary>
-internal enum Expiring
-{
-    HttpCertificate,
-
-    /// <summary>The certificate of the port for operator commands.</summary>
-    CommandsCertificate,
-
-    /// <summary>The grant with which the HTTP gateway submits commands.</summary>
-    GatewayGrant,
-}

@@ -40,11 +40,11 @@ internal static partial class ReplicaMessages
     [LoggerMessage(10, LogLevel.Warning, "{Line}")]
     public static partial void WaitsForSigner(this ILogger log, string line);
 
-    [LoggerMessage(11, LogLevel.Warning, "{Line}")]
-    public static partial void CertificateProblem(this ILogger log, string line);
+    [LoggerMessage(11, LogLevel.Warning, "{Line}", EventName = "CertificateProblem")]
+    public static partial void CredentialProblem(this ILogger log, string line);
 
-    [LoggerMessage(12, LogLevel.Information, "{Line}")]
-    public static partial void CertificateRenewed(this ILogger log, string line);
+    [LoggerMessage(12, LogLevel.Information, "{Line}", EventName = "CertificateRenewed")]
+    public static partial void CredentialRenewed(this ILogger log, string line);
 
     [LoggerMessage(13, LogLevel.Warning, "{Setting} has no unit, so it means {Number} {Unit}; write a unit, such as ms or s")]
     public static partial void DurationWithoutUnit(this ILogger log, string setting, string number, string unit);

@@ -13,7 +13,7 @@ namespace HotStuff.Hosting;
 internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
 {
     private IDisposable? _traces = traces;
-    private CertificateWatch? _certificates;
+    private CredentialWatch? _credentials;
     private WebServer? _web;
     private CommandHost? _commands;
 
@@ -60,7 +60,7 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
         var services = new NodeServices(TraceExport.Start(settings.Traces, node.Self));
         try
         {
-            services._certificates = setup.Files.WatchCertificates(log.CertificateProblem, log.CertificateRenewed);
+            services._credentials = setup.Files.Watch(log.CredentialProblem, log.CredentialRenewed);
             if (setup.Files.Http is { } files)
             {
                 services._web = await WebServer.StartAsync(settings.Http, files, node, cancellationToken);
@@ -91,8 +91,7 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
     /// <summary>Stops all services. Idempotent.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _certificates, null) is { } certificates)
-            await certificates.DisposeAsync();
+        Interlocked.Exchange(ref _credentials, null)?.Dispose();
         if (Interlocked.Exchange(ref _commands, null) is { } commands)
             await commands.DisposeAsync();
         if (Interlocked.Exchange(ref _web, null) is { } web)

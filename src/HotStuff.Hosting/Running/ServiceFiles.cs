@@ -16,16 +16,7 @@ internal sealed record ServiceFiles(HttpFiles? Http, CommandHostOptions? Command
         settings.Http.Enabled ? HttpFiles.Load(settings.Http) : null,
         settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, port: 0) : null);
 
-    /// <summary>Logs renewals, and warns of expiring certificates until disposed.</summary>
-    public CertificateWatch WatchCertificates(Action<string> warn, Action<string> inform)
-    {
-        Http?.Certificate?.Renewed = line => inform($"HTTP: {line}");
-        Commands?.Security?.OwnFile?.Renewed = line => inform($"operator commands: {line}");
-        var certificates = new List<Func<string?>>();
-        if (Http?.Certificate is { } web)
-            certificates.Add(web.Problem);
-        if (Commands?.Security is { } commands)
-            certificates.Add(commands.Problem);
-        return new CertificateWatch(certificates, warn, TimeProvider.System);
-    }
+    /// <summary>Logs renewals, and warns of expiring certificates and grants until disposed.</summary>
+    public CredentialWatch Watch(Action<string> warn, Action<string> inform) =>
+        new([.. Http?.Expirable ?? [], .. Commands?.Security?.Expirable ?? []], warn, inform, TimeProvider.System);
 }

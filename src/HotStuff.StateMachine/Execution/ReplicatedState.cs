@@ -192,6 +192,12 @@ public sealed partial class ReplicatedState
         return null;
     }
 
+    /// <summary>Answers <see cref="RightsCommand.CheckGrant"/>; null for the queries of the state machine.</summary>
+    internal byte[]? TryCheckGrant(ReadOnlySpan<byte> query) =>
+        _clients.Access is { } access && RightsCommand.GrantCheckedBy(query) is { } grant
+            ? RightsCommand.Verdict(access.WhyNot(grant, Now))
+            : null;
+
     internal string? WhyNotQuery(ClientId client, ReadOnlySpan<byte> query, out ClientGrant? grant)
     {
         grant = _clients.GrantOf(client);

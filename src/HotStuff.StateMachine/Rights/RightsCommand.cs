@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
@@ -22,6 +23,7 @@ public static class RightsCommand
     internal const byte Use = 1;
     internal const byte Revocation = 2;
 
+    private const byte Check = 3;
     private const int MaxUseBytes = SegmentProof.SignatureSize + ClientGrant.MaxBytes;
 
     // Chosen at random.
@@ -43,6 +45,21 @@ public static class RightsCommand
         ArgumentOutOfRangeException.ThrowIfNotEqual(clientKey.Length, SegmentProof.KeySize, nameof(clientKey));
         return [.. Mark, Revocation, .. clientKey];
     }
+
+    /// <summary>A query that asks whether a grant has expired, was revoked or has lost its authority. It needs no rights.</summary>
+    internal static byte[] CheckGrant(ClientGrant grant) => [.. Mark, Check, .. grant.Encoded.Span];
+
+    /// <summary>The unverified grant of a <see cref="CheckGrant"/> query; null for other queries.</summary>
+    internal static ClientGrant? GrantCheckedBy(ReadOnlySpan<byte> query) =>
+        Is(query) && ContentOf(query) is [Check, .. { Length: <= ClientGrant.MaxBytes } grant]
+            ? ClientGrant.TryDecode(grant.ToArray())
+            : null;
+
+    /// <summary>The answer to <see cref="CheckGrant"/>. The prefix tells it from what an older replica's state machine answers.</summary>
+    internal static byte[] Verdict(string? denial) => [.. Mark, .. Encoding.UTF8.GetBytes(denial ?? "")];
+
+    internal static string? DenialIn(ReadOnlySpan<byte> verdict) =>
+        Is(verdict) && ContentOf(verdict) is { IsEmpty: false } denial ? Encoding.UTF8.GetString(denial) : null;
 
     internal static bool Is(ReadOnlySpan<byte> command) => command.StartsWith(Mark);
 

@@ -31,6 +31,7 @@ internal static class OperatingCommands
         new("addresses", CommandGroup.Operate, "Writes new addresses into a genesis file", () => new AddressesCommand()),
         new("client-key", CommandGroup.Access, "Generates a key for a client or an authority", () => new ClientKeyCommand()),
         new("grant", CommandGroup.Access, "Grants rights to a client", () => new GrantCommand()),
+        new("renew", CommandGroup.Access, "Renews all your certificates and grants", () => new RenewCommand()),
         new("revoke", CommandGroup.Access, "Revokes a client's rights", () => new RevokeCommand()),
         new("verify", CommandGroup.Verify, "Verifies a receipt or a proof of a value", () => new VerifyCommand()),
         new("audit", CommandGroup.Verify, "Verifies an archive of blocks", () => new AuditCommand()),

@@ -57,8 +57,8 @@ public sealed class CommandHost : IAsyncDisposable
             var address = (await TcpPort.ResolveAsync(options.Host, cancellation))[0];
             options.RequireAuthentication(address);
             var socket = TcpPort.Listen(address, options.Port, backlog: 64);
-            if (context.Member is IOperatedNode node && options.Security is { Expiry: not null } security)
-                node.Expiries[Expiring.CommandsCertificate] = () => security.Expiry.Value;
+            if (context.Member is IOperatedNode node && options.Security is { } security)
+                ExpiryMetric.Fill(node.Expiries, security.Expirable);
             return new CommandHost(options, catalog, context, socket);
         }
         catch (SocketException exception)

@@ -15,40 +15,37 @@ public sealed class CommandSecurity : IDisposable
     private const int MaxFileBytes = 1024 * 1024;
 
     private readonly CertificateFile? _own;
-    private readonly X509Certificate2Collection? _trusted;
-    private readonly string? _trustedFile;
+    private readonly CredentialFile<X509Certificate2Collection>? _trusted;
 
-    private CommandSecurity(CertificateFile? own, X509Certificate2Collection? trusted, string? trustedFile) =>
-        (_own, _trusted, _trustedFile) = (own, trusted, trustedFile);
+    internal CommandSecurity(string? certificateFile, string? keyFile, string? trustedFile, TimeProvider time)
+    {
+        _own = certificateFile is null || keyFile is null ? null : CertificateFile.Load(certificateFile, keyFile, time);
+        _trusted = trustedFile is null ? null
+            : new("trusted certificate", trustedFile, keyFile: null, () => ReadTrusted(trustedFile), time);
+    }
 
     /// <summary>Whether the peer needs a certificate from a trusted issuer.</summary>
     public bool AsksForCertificate => _trusted is not null;
 
-    internal DateTimeOffset? Expiry => _own?.Expiry;
+    internal IReadOnlyList<(Expiring, ICredential?)> Expirable =>
+        [(Expiring.CommandsCertificate, _own), (Expiring.TrustedCertificate, _trusted)];
 
-    /// <summary>Reads PEM files, each optional.</summary>
+    /// <summary>Reads PEM files, each optional. Changed files are reloaded.</summary>
     /// <param name="certificateFile">This side's certificate.</param>
     /// <param name="keyFile">Its private key, readable only by its owner.</param>
     /// <param name="trustedFile">Issuers, one of which must have signed the peer's certificate.</param>
     /// <exception cref="ConfigurationProblemException">A file is unreadable or invalid.</exception>
-    public static CommandSecurity Load(string? certificateFile, string? keyFile, string? trustedFile) => new(
-        certificateFile is null || keyFile is null ? null : CertificateFile.Load(certificateFile, keyFile),
-        trustedFile is null ? null : ReadTrusted(trustedFile),
-        trustedFile);
+    public static CommandSecurity Load(string? certificateFile, string? keyFile, string? trustedFile) =>
+        new(certificateFile, keyFile, trustedFile, TimeProvider.System);
 
-    internal CertificateFile? OwnFile => _own;
-
-    /// <summary>A one-line problem with this side's certificate or the longest-lived trusted one, or null.</summary>
-    internal string? Problem() => _own?.Problem()
-        ?? (_trusted?.Select(CertificateValidity.Of).MaxBy(days => days.Until).ProblemAt(TimeProvider.System.GetUtcNow()) is { } problem
-            ? $"{_trustedFile}: the trusted certificate {problem}"
-            : null);
+    /// <summary>A one-line problem with this side's certificate or the trusted ones, or null.</summary>
+    internal string? Problem() => _own?.Problem() ?? _trusted?.Problem();
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _own?.Dispose();
-        foreach (var certificate in _trusted ?? [])
+        foreach (var certificate in _trusted?.InUse ?? [])
             certificate.Dispose();
     }
 
@@ -89,13 +86,14 @@ public sealed class CommandSecurity : IDisposable
         if (_trusted is not null)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(_trusted);
+            policy.CustomTrustStore.AddRange(_trusted.Current);
         }
 
         return policy;
     }
 
-    private static X509Certificate2Collection ReadTrusted(string file)
+    // The longest-lived issuer counts, because an old one stays in the file while it is being replaced.
+    private static Loaded<X509Certificate2Collection> ReadTrusted(string file)
     {
         var trusted = new X509Certificate2Collection();
         try
@@ -108,7 +106,7 @@ public sealed class CommandSecurity : IDisposable
         }
 
         return trusted.Count > 0
-            ? trusted
+            ? new(trusted, trusted.Select(Validity.Of).MaxBy(days => days.Until))
             : throw new ConfigurationProblemException($"{file} has no certificate; allowed: one or more in PEM");
     }
 }

@@ -80,10 +80,7 @@ public sealed class WebServer : IAsyncDisposable
         CancellationToken cancellation = default)
     {
         var certificate = files.Certificate;
-        if (certificate is not null)
-            node.Expiries[Expiring.HttpCertificate] = () => certificate.Expiry;
-        if (files.Credentials is { Grant.Expiry: var expiry })
-            node.Expiries[Expiring.GatewayGrant] = () => expiry;
+        ExpiryMetric.Fill(node.Expiries, files.Expirable);
         var addresses = await ResolveAsync(settings.Host, port, cancellation);
         var connections = new HttpConnections(time);
         var application = Build(node, addresses, port, certificate, connections);
@@ -99,7 +96,7 @@ public sealed class WebServer : IAsyncDisposable
         application.Use(connections.ServeAsync);
         application.Use(access.InvokeAsync);
         PageFiles.Map(application);
-        ApiEndpoints.Map(application, node, observer, feed);
+        ApiEndpoints.Map(application, node, observer, feed, GrantCheck.Of(gateway));
         metrics.Map(application, "/metrics");
         if (gateway is not null)
             new GatewayEndpoints(gateway, () => node.Configuration).Map(application);

@@ -14,9 +14,9 @@ internal sealed class TestChain : IDisposable
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-test-");
 
-    public TestChain(int replicas = 1)
+    public TestChain(int replicas = 1, ChainOptions? options = null)
     {
-        (Genesis, var keys) = KeyGenerator.Create("counter", replicas, address: PortPlan.From(FreePorts.BasePort(replicas)).Local);
+        (Genesis, var keys) = KeyGenerator.Create("counter", replicas, options, PortPlan.From(FreePorts.BasePort(replicas)).Local);
         Genesis.Save(File("genesis.json"));
         foreach (var key in keys)
             ReplicaKeyFile.Save(KeyFile(key.Replica.Index), key);

@@ -107,6 +107,12 @@ internal sealed class QueryScheduler(
 
     private void Answer(ExecutorActor.Ask ask, IActorRef asker)
     {
+        if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
+        {
+            Reply(ask, asker, verdict, QueryOutcome.Answered);
+            return;
+        }
+
         _answer.ResetWrittenCount();
         var began = Time.GetTimestamp();
         string? denial = null;

@@ -1,84 +1,18 @@
-using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using HotStuff.Configuration;
 using HotStuff.Crypto;
 
 namespace HotStuff.Transport;
 
-/// <summary>
-/// A certificate with its chain, and its private key, in two PEM files. Renewed files are reloaded without a restart. Thread-safe.
-/// </summary>
-internal sealed class CertificateFile : IDisposable
+/// <summary>A certificate with its chain, and its private key, in two PEM files. It expires with the first of its chain.</summary>
+internal sealed class CertificateFile : CredentialFile<SslStreamCertificateContext>, IDisposable
 {
     private const int MaxFileBytes = 1024 * 1024;
 
-    // Polling is rate-limited, because reading two files takes longer than most of a handshake.
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
-
-    // Grace period before invalid new files are reported. It is longer than a renewal takes to replace both files.
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(15);
-
-    private readonly string _certificateFile;
-    private readonly string _keyFile;
-    private readonly TimeProvider _time;
-    private readonly bool _isReadOnce;
-    private readonly Lock _lock = new();
-    private (string Certificates, string Key) _read;
-    private SslStreamCertificateContext _current;
-    private CertificateValidity _days;
-    private (long Since, string Why)? _refused;
-    private long _polled;
-
     private CertificateFile(string certificateFile, string keyFile, TimeProvider time)
+        : base("certificate", certificateFile, keyFile, () => Read(certificateFile, keyFile), time)
     {
-        (_certificateFile, _keyFile, _time) = (certificateFile, keyFile, time);
-        _isReadOnce = ConfigurationFile.IsPipe(certificateFile) || ConfigurationFile.IsPipe(keyFile);
-        (_read, _polled) = (ReadFiles(), time.GetTimestamp());
-        (_current, _days) = Parse(_read);
-    }
-
-    /// <summary>Receives a log line for each renewal.</summary>
-    public Action<string>? Renewed { get; set; }
-
-    /// <summary>The certificate for new connections.</summary>
-    public SslStreamCertificateContext Current
-    {
-        get
-        {
-            lock (_lock)
-            {
-                Poll();
-                return _current;
-            }
-        }
-    }
-
-    /// <summary>Earliest expiry in the current certificate chain.</summary>
-    public DateTimeOffset Expiry
-    {
-        get
-        {
-            lock (_lock)
-            {
-                Poll();
-                return _days.Until;
-            }
-        }
-    }
-
-    /// <summary>Describes a problem with the certificate or its replacement files; null if none.</summary>
-    public string? Problem()
-    {
-        lock (_lock)
-        {
-            Poll();
-            var problem = _days.ProblemAt(_time.GetUtcNow());
-            if (_refused is var (since, why) && _time.GetElapsedTime(since) > GracePeriod)
-                return $"{why}; the certificate from before is still used{(problem is null ? "" : $", which {problem}")}";
-            return problem is null ? null : $"{_certificateFile}: the certificate {problem}; a new file is used without a restart";
-        }
     }
 
     /// <summary>Reads both files. The key file must be readable only by its owner.</summary>
@@ -86,50 +20,16 @@ internal sealed class CertificateFile : IDisposable
     public static CertificateFile Load(string certificateFile, string keyFile, TimeProvider? time = null) =>
         new(certificateFile, keyFile, time ?? TimeProvider.System);
 
-    public void Dispose() => _current.TargetCertificate.Dispose();
+    public void Dispose() => InUse.TargetCertificate.Dispose();
 
-    private void Poll()
+    private static Loaded<SslStreamCertificateContext> Read(string certificateFile, string keyFile)
     {
-        if (_isReadOnce || _time.GetElapsedTime(_polled) <= PollInterval)
-            return;
-        _polled = _time.GetTimestamp();
-        try
-        {
-            var files = ReadFiles();
-            if (files != _read)
-                Renew(files);
-            (_read, _refused) = (files, null);
-        }
-        catch (ConfigurationProblemException problem)
-        {
-            // A renewal may have replaced only one file so far. The next poll retries.
-            _refused = (_refused?.Since ?? _polled, problem.Message);
-        }
-    }
-
-    private void Renew((string Certificates, string Key) files)
-    {
-        var (context, days) = Parse(files);
-        var now = _time.GetUtcNow();
-        if (_days.Contains(now) && !days.Contains(now))
-        {
-            context.TargetCertificate.Dispose();
-            throw new ConfigurationProblemException($"{_certificateFile}: the certificate {days.ProblemAt(now)}");
-        }
-
-        (_current, _days) = (context, days);
-        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and expires on {CertificateValidity.Written(days.Until)}");
-    }
-
-    private (string Certificates, string Key) ReadFiles() =>
-        (PemFile.Read(_certificateFile, MaxFileBytes, isSecret: false), PemFile.Read(_keyFile, MaxFileBytes, isSecret: true));
-
-    private (SslStreamCertificateContext Context, CertificateValidity Days) Parse((string Certificates, string Key) files)
-    {
-        var (own, further) = new PemPair(_certificateFile, files.Certificates, _keyFile, files.Key).Import();
+        var certificates = PemFile.Read(certificateFile, MaxFileBytes, isSecret: false);
+        var key = PemFile.Read(keyFile, MaxFileBytes, isSecret: true);
+        var (own, further) = new PemPair(certificateFile, certificates, keyFile, key).Import();
         // Offline mode prevents .NET from downloading the issuer's certificate.
         var context = SslStreamCertificateContext.Create(own, further, offline: true);
-        return (context, further.Prepend(own).Select(CertificateValidity.Of).MinBy(days => days.Until));
+        return new(context, further.Prepend(own).Select(Validity.Of).MinBy(days => days.Until));
     }
 }
 
@@ -201,30 +101,4 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
             ? "the file is PKCS #12; allowed: PEM, which openssl pkcs12 -in FILE -noenc -out NEW-FILE writes"
             : $"the file is in DER format; allowed: PEM, which openssl {command} -inform DER -in FILE -out NEW-FILE writes";
     }
-}
-
-/// <summary>A certificate's validity period, including both ends.</summary>
-internal readonly record struct CertificateValidity(DateTimeOffset From, DateTimeOffset Until)
-{
-    private static readonly TimeSpan MaxNotice = TimeSpan.FromDays(10);
-
-    public static CertificateValidity Of(X509Certificate2 certificate) =>
-        new(new DateTimeOffset(certificate.NotBefore.ToUniversalTime()), SelfMadeCertificate.ExpiryOf(certificate));
-
-    public bool Contains(DateTimeOffset time) => From <= time && time <= Until;
-
-    /// <summary>
-    /// Returns the rest of the sentence "the certificate ..." if the certificate is invalid or expires soon; otherwise null.
-    /// </summary>
-    public string? ProblemAt(DateTimeOffset now)
-    {
-        // Warn during at most a quarter of the lifetime, because some authorities issue certificates for only a few days.
-        var notice = (Until - From) / 4 is var part && part < MaxNotice ? part : MaxNotice;
-        return now < From ? $"is not valid before {Written(From)}, or the clock is wrong"
-            : now > Until ? $"expired on {Written(Until)}"
-            : now > Until - notice ? $"expires on {Written(Until)}"
-            : null;
-    }
-
-    public static string Written(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }

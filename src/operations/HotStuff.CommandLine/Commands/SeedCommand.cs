@@ -46,8 +46,8 @@ internal sealed class SeedCommand : HostCommand
         var files = new ServiceFiles(null, settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, CommandPort) : null);
         var control = new LogControl(settings.LogLevel);
         await using var log = NodeLog.Create(control, "seed", settings.LogFile);
-        await using var certificates = files.WatchCertificates(
-            line => log.Warning("{Line:l}", line), line => log.Information("{Line:l}", line));
+        using var credentials = files.Watch(line => log.Warning("{Line:l}", line), line => log.Information("{Line:l}", line));
+        credentials.PublishAs("seed");
         await using var seed = OpsSeed.Start(NodeLog.WithActors(settings));
         await using var commands = files.Commands is { } options
             ? await CommandHost.StartAsync(

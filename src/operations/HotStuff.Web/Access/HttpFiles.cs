@@ -11,6 +11,9 @@ namespace HotStuff.Web;
 /// <param name="Credentials">The gateway's optional key and grant.</param>
 internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificate, ClientCredentials? Credentials)
 {
+    public IReadOnlyList<(Expiring, ICredential?)> Expirable =>
+        [(Expiring.HttpCertificate, Certificate), (Expiring.GatewayGrant, Credentials?.File)];
+
     /// <exception cref="SettingsException">One file of a pair is missing.</exception>
     /// <exception cref="ConfigurationProblemException">A file cannot be used.</exception>
     public static HttpFiles Load(HttpSettings settings) => new(

@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.Cluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -11,12 +12,12 @@ internal static class ApiEndpoints
 {
     private const int UsualBlocks = 50;
 
-    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed)
+    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed, GrantCheck? grant)
     {
         routes.MapGet("/healthz", () => Health(node))
             .WithMetadata(Access.Health).WithSummary("Whether the process and its replica are running.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
-        routes.MapGet("/readyz", async () => Ready(node, (await observer.LookAsync()).Readiness))
+        routes.MapGet("/readyz", async () => Ready(node, await ReadinessAsync(observer, grant)))
             .WithMetadata(Access.Health).WithSummary("Whether the replica has caught up and can vote.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
 
@@ -45,6 +46,14 @@ internal static class ApiEndpoints
     private static IResult Health(IOperatedNode node) => node.ConsensusSystem.WhenTerminated.IsCompleted
         ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has stopped"))
         : TypedResults.Ok(new HealthDescription("ok", node.Self.Index));
+
+    private static async Task<Readiness> ReadinessAsync(NodeObserver observer, GrantCheck? grant)
+    {
+        var readiness = (await observer.LookAsync()).Readiness;
+        return readiness.IsReady && grant is not null && await grant.WhyInvalidAsync() is { } problem
+            ? new Readiness($"its HTTP gateway has no valid grant: {problem}")
+            : readiness;
+    }
 
     private static IResult Ready(IOperatedNode node, Readiness readiness) => readiness.IsReady
         ? TypedResults.Ok(new HealthDescription("ready", node.Self.Index))

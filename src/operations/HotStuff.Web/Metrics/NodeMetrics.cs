@@ -3,6 +3,7 @@ using System.IO.Enumeration;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
+using HotStuff.Transport;
 
 namespace HotStuff.Web;
 
@@ -188,12 +189,7 @@ internal sealed class NodeMetrics : IDisposable
 
     private void ObserveExpiriesAndDisk(IOperatedNode node)
     {
-        _meter.CreateObservableGauge(
-            "hotstuff.expiry_timestamp",
-            () => node.Expiries.Select(end =>
-                new Measurement<long>(end.Value().ToUnixTimeSeconds(), _replica, new("of", Names.Of(end.Key)))),
-            "s",
-            "Unix time at which a certificate or grant of the node expires");
+        ExpiryMetric.Create(_meter, () => ExpiryMetric.Measure(node.Expiries, _replica));
         if (node.DataDirectory is not { } directory)
             return;
         Gauge("hotstuff.data_directory", "By", "Size of the files in the data directory", () => DataDirectory.Size(directory));

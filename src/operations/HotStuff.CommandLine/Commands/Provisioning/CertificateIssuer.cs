@@ -74,6 +74,30 @@ internal sealed class CertificateIssuer : IDisposable
 
     public IssuedCertificate ForOperator(string name, int days) => Issue(name, ForClients, days);
 
+    /// <summary>Whether this authority signed the certificate, which may have expired.</summary>
+    public bool HasIssued(X509Certificate2 certificate)
+    {
+        using var chain = new X509Chain();
+        chain.ChainPolicy = new X509ChainPolicy
+        {
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid,
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { _certificate },
+        };
+        return chain.Build(certificate);
+    }
+
+    /// <summary>Returns a certificate with the same key, names and uses, in PEM.</summary>
+    public string Renew(X509Certificate2 certificate, int days)
+    {
+        var request = new CertificateRequest(certificate.SubjectName, certificate.PublicKey, HashAlgorithmName.SHA256);
+        foreach (var extension in certificate.Extensions)
+            request.CertificateExtensions.Add(extension);
+        return Sign(request, days);
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _certificate.Dispose();
 
@@ -97,7 +121,11 @@ internal sealed class CertificateIssuer : IDisposable
             _certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         foreach (var extension in extensions)
             request.CertificateExtensions.Add(extension);
+        return new IssuedCertificate(Sign(request, days), $"{key.ExportPkcs8PrivateKeyPem()}\n");
+    }
 
+    private string Sign(CertificateRequest request, int days)
+    {
         var now = TimeProvider.System.GetUtcNow();
         var (begin, end) = (new DateTimeOffset(_certificate.NotBefore), new DateTimeOffset(_certificate.NotAfter));
         var expiry = now.AddDays(days);
@@ -106,7 +134,7 @@ internal sealed class CertificateIssuer : IDisposable
                 $"the certificate authority expires on {end:yyyy-MM-dd}: choose fewer --days, or create a new authority");
         var serial = RandomNumberGenerator.GetBytes(SerialBytes);
         using var certificate = request.Create(_certificate, now - Earlier < begin ? begin : now - Earlier, expiry, serial);
-        return new IssuedCertificate($"{certificate.ExportCertificatePem()}\n", $"{key.ExportPkcs8PrivateKeyPem()}\n");
+        return $"{certificate.ExportCertificatePem()}\n";
     }
 }
 

@@ -28,7 +28,11 @@ internal sealed class CredentialOptions
         if ((Files(arguments) ?? (usesFolder ? OfFolder : null)) is not { } files)
             return client;
         _ = AuthoritiesOf(client.Genesis);
-        return client with { Credentials = files.Load() };
+        var credentials = files.Load();
+        // An expired grant gets its one line from the replicas.
+        if (credentials.Grant.Expiry > TimeProvider.System.GetUtcNow() && credentials.File.Problem() is { } problem)
+            Console.Error.WriteLine($"hotstuff: warning: {problem}");
+        return client with { Credentials = credentials };
     }
 
     public static ClientAuthorities AuthoritiesOf(Genesis genesis) => genesis.Limits.Authorities

@@ -1,0 +1,44 @@
+using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.Transport;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace HotStuff.Hosting;
+
+/// <summary>Reports the grant of a host's client in the host's log, metrics and health checks.</summary>
+internal sealed class HostedGrant(
+    IHotStuffClient client, ILoggerFactory loggers, IHostApplicationLifetime host, ReplicaService? replica = null)
+    : IHostedService, IHealthCheck, IDisposable
+{
+    private readonly GrantCheck? _check = GrantCheck.Of(client);
+    private CredentialWatch? _watch;
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        // The replica may start after this service.
+        if (client is ReconnectingClient { Options.Credentials: { } credentials })
+            _ = host.ApplicationStarted.Register(() => Watch(credentials));
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        _check is not null && await _check.WhyInvalidAsync() is { } problem
+            ? HealthCheckResult.Unhealthy(problem)
+            : HealthCheckResult.Healthy();
+
+    public void Dispose() => _watch?.Dispose();
+
+    private void Watch(ClientCredentials credentials)
+    {
+        var log = loggers.CreateLogger(HostedReplica.LogCategory);
+        _watch = credentials.CreateWatch(log.CredentialProblem, log.CredentialRenewed);
+        if (replica?.Replica?.Node is IOperatedNode node)
+            _watch.PublishIn(node.Expiries);
+        else
+            _watch.PublishAs(credentials.Grant.Name);
+    }
+}

@@ -1,0 +1,34 @@
+using Akka.Configuration;
+using Akka.Event;
+using HotStuff.Crypto;
+
+namespace HotStuff.Persistence.Tests;
+
+public sealed class GrantTests
+{
+    [Fact]
+    public async Task The_plugin_warns_weeks_before_its_grant_expires()
+    {
+        using var files = new TemporaryDirectory();
+        using var key = ClientKey.Create(files.File("key"));
+        var (genesis, _) = KeyGenerator.Create("shop", 1, new() { Limits = ChainOptions.Default.Limits with { Authorities = new([$"{key}"]) } });
+        genesis.Save(files.File("genesis"));
+        GrantFile.Save(files.File("grant"), ClientGrant.Create(
+            genesis.ChainId, key.PublicKey.Span, key.PublicKey.Span, "shop", ClientRights.Read, "", DateTimeOffset.UtcNow.AddDays(25),
+            statement => key.Sign(statement)));
+        var folder = files.Path.Replace('\\', '/');
+        using var system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($$"""
+            akka.persistence.hotstuff {
+              genesis-file = "{{folder}}/genesis"
+              client-key-file = "{{folder}}/key"
+              grant-file = "{{folder}}/grant"
+            }
+            """).WithFallback(HotStuffPersistence.DefaultConfiguration));
+        using var inbox = Inbox.Create(system);
+        system.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
+
+        StoreClient.Of(system).Validate();
+
+        Assert.Contains("the grant expires on", $"{await inbox.ReceiveAsync(Eventually.Deadline)}", StringComparison.Ordinal);
+    }
+}
