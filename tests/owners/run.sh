@@ -10,6 +10,8 @@ repository=$PWD
 port=${BASE_PORT:-24000}
 declare -A index=([alpha]=0 [beta]=1 [delta]=2 [gamma]=3 [epsilon]=4 [auditor]=5) programs=() signers=() company=()
 founders=(alpha beta delta gamma)
+# Every quorum needs both verifiers.
+declare -A verifier=([alpha]=libsodium [beta]=libsodium [delta]=builtin [gamma]=builtin [epsilon]=builtin [auditor]=libsodium)
 
 work=$(mktemp -d)
 cleanup() {
@@ -31,6 +33,7 @@ become() {
   local user=$((64000 + ${index[$owner]}))
   cd "$work/$1"
   umask 077
+  export HOTSTUFF_ED25519_VERIFIER=${verifier[$owner]}
   HOME=$work/$owner PATH=$work/opt/hotstuff:$PATH exec setpriv --reuid "$user" --regid "$user" --clear-groups "${@:2}"
 }
 

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Curves;
 using HotStuff.Transport;
 
 namespace HotStuff.Signer;
@@ -80,7 +79,7 @@ internal static class SignerHandshake
     }
 
     private static bool Verify(string identityKey, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature) =>
-        Hexadecimal.TryRead(identityKey, Ed25519Verifier.KeySize) is { } key && SharedVerifiers.Of(key).Verify(statement, signature);
+        Ed25519PublicKeys.TryRead(identityKey) is { } key && key.Verify(statement, signature);
 
     private sealed class Transcript(string token, byte[] certificate)
     {

@@ -1,6 +1,9 @@
 using System.Numerics;
 using System.Security.Cryptography;
 using CsCheck;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Signatures;
 using NSec.Cryptography;
 using static HotStuff.Curves.Tests.Curve25519.Numbers;
 
@@ -12,6 +15,8 @@ public sealed class Ed25519VerifierTests
     private static readonly EdwardsPoint[] Small = Torsion();
 
     private static readonly byte[] Message = "a block"u8.ToArray();
+
+    private static readonly Ed25519Implementation[] Implementations = [new BuiltInEd25519(), new LibsodiumEd25519()];
 
     // RFC 8032, 7.1: public key, message, signature.
     private static readonly (string Key, string Message, string Signature)[] Rfc8032 =
@@ -177,6 +182,15 @@ public sealed class Ed25519VerifierTests
         Assert.All(Small, point => Assert.True(EdwardsPoint.HasSmallOrder(Add(Add(point, EdwardsPoint.Base), Multiply(L - 1, EdwardsPoint.Base)))));
     }
 
+    [Fact]
+    public void A_mistyped_verifier_is_refused_and_never_means_the_default()
+    {
+        Assert.IsType<LibsodiumEd25519>(Ed25519Implementation.Named("libsodium"));
+        Assert.Equal(
+            "HOTSTUFF_ED25519_VERIFIER is 'sodium'; allowed: builtin, libsodium",
+            Assert.Throws<ConfigurationProblemException>(() => Ed25519Implementation.Named("sodium")).Message);
+    }
+
     // y = 0 and y = 1 encoded with p added, and x = 0 with the sign bit set.
     private static IEnumerable<byte[]> UnusualEncodings() =>
         from y in new[] { 0, 1, P - 1, P, P + 1 }
@@ -219,13 +233,20 @@ public sealed class Ed25519VerifierTests
 
     private static byte[] PublicKeyOf(Key key) => key.PublicKey.Export(KeyBlobFormat.RawPublicKey);
 
-    /// <summary>Asserts that libsodium and the kernel agree, and returns their verdict.</summary>
+    /// <summary>Asserts that libsodium, both implementations and the kernel agree, and returns their verdict.</summary>
     private static bool Agreed(Kernel kernel, byte[] key, byte[] message, byte[] signature)
     {
         var verifier = new Ed25519Verifier(key);
         var expected = PublicKey.TryImport(SignatureAlgorithm.Ed25519, key, KeyBlobFormat.RawPublicKey, out var imported)
             && SignatureAlgorithm.Ed25519.Verify(imported!, message, signature);
-        Assert.Equal(expected, verifier.Verify(message, signature));
+        SignatureShare[] shares = [new(new ReplicaId(0), new Signature(signature)), new(new ReplicaId(1), new Signature(signature))];
+        foreach (var implementation in Implementations)
+        {
+            var verifying = implementation.Import(key);
+            Assert.Equal(expected, verifying.Verify(message, signature));
+            Assert.Equal([false, expected], implementation.VerifyEach(message, shares, signer => signer == shares[0].Signer ? null : verifying));
+        }
+
         Assert.Equal(expected, kernel switch
         {
             Kernel.Avx512 => VerifyIn(new LaneSum()),

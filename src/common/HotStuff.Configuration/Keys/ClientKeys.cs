@@ -1,13 +1,11 @@
 using System.ComponentModel;
 using HotStuff.Consensus;
-using HotStuff.Curves;
-using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Verifies client session signatures. Frequently used keys get a precomputed table, which costs as much as five verifications and makes
-/// each later one seven times as fast. Other keys use libsodium, which accepts the same signatures.
+/// Verifies client session signatures. With the built-in verifier, frequently used keys get a precomputed table, which costs as much as
+/// five verifications and makes each later one seven times as fast. Other keys use libsodium, which accepts the same signatures.
 /// </summary>
 /// <remarks>Keeps at most <c>2 * Generation</c> keys, evicted as in <see cref="DigestCache"/>. A table takes 52 KiB.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -27,12 +25,11 @@ public sealed class ClientKeys : IClientKeys
             return false;
         return Use(sessionKey) is { } verifier
             ? verifier.Verify(message, signature)
-            : PublicKey.TryImport(SignatureAlgorithm.Ed25519, sessionKey, KeyBlobFormat.RawPublicKey, out var key) && key is not null
-              && SignatureAlgorithm.Ed25519.Verify(key, message, signature);
+            : LibsodiumEd25519.Verify(sessionKey, message, signature);
     }
 
-    /// <summary>Counts a use of the key, and returns its table-based verifier; null until the key has been used often enough.</summary>
-    private Ed25519Verifier? Use(ReadOnlySpan<byte> sessionKey)
+    /// <summary>Counts a use of the key, and returns its verifier; null until the key has been used often enough.</summary>
+    private IVerifyingKey? Use(ReadOnlySpan<byte> sessionKey)
     {
         var name = new Digest(sessionKey);
         lock (_lock)
@@ -53,7 +50,7 @@ public sealed class ClientKeys : IClientKeys
             if (++session.Uses < UsesBeforeTable)
                 return null;
             // The table is built lazily, outside the lock.
-            return session.Verifier ??= new Ed25519Verifier(sessionKey);
+            return session.Verifier ??= Ed25519Implementation.Chosen.Import(sessionKey);
         }
     }
 
@@ -61,7 +58,7 @@ public sealed class ClientKeys : IClientKeys
     {
         public int Uses { get; set; }
 
-        public Ed25519Verifier? Verifier { get; set; }
+        public IVerifyingKey? Verifier { get; set; }
     }
 }
 
