@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 
 namespace HotStuff.Client;
 
@@ -12,4 +13,16 @@ internal static class Tracing
     /// <summary>The span that a command submitted now belongs to; null unless it is recorded, and the source has a listener.</summary>
     public static Activity? Parent =>
         Source.HasListeners() && Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current : null;
+
+    /// <summary>Sets an attribute in our namespace, as OpenTelemetry requires, and under its released name without one.</summary>
+    public static Activity SetAttribute(this Activity span, string name, object? value) =>
+        span.SetTag($"hotstuff.{name}", value).SetTag(name, value);
+
+    /// <summary>Records how a request ended.</summary>
+    public static Activity SetOutcome(this Activity span, string outcome, bool isError)
+    {
+        var name = JsonNamingPolicy.CamelCase.ConvertName(outcome);
+        span.SetAttribute("outcome", name);
+        return isError ? span.SetStatus(ActivityStatusCode.Error).SetTag("error.type", name) : span;
+    }
 }

@@ -37,6 +37,7 @@ public sealed class TelemetryTests
         Assert.Equal(executions.Count, spans.Count(span => span.OperationName == "order"));
         Assert.All(executions, execution =>
         {
+            Assert.Equal(execution.GetTagItem("replica"), execution.GetTagItem("hotstuff.replica"));
             var call = byId[execution.ParentSpanId];
             Assert.Equal(("send Ring", execution.GetTagItem("outcome")), (call.OperationName, call.GetTagItem("outcome")));
             Assert.Equal("Microsoft.AspNetCore", byId[call.ParentSpanId].Source.Name);
@@ -59,6 +60,8 @@ public sealed class TelemetryTests
         Assert.Equal(
             ["read Takings ok  Unset", "query Takings ok  Unset", "send Ring refused Invalid Unset", "send Ring failed  Error"],
             spans.Select(span => $"{span.OperationName} {span.GetTagItem("outcome")} {span.GetTagItem("code")} {span.Status}"));
+        Assert.Equal([null, null, null, "failed"], spans.Select(span => span.GetTagItem("error.type")));
+        Assert.Equal([null, null, "Invalid", null], spans.Select(span => span.GetTagItem("hotstuff.code")));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -67,22 +66,19 @@ internal sealed class ClientTraces
         using (var order = Start("order", ActivityKind.Internal, parent, start - ordered, context, sequence))
             order?.SetEndTime(start.UtcDateTime);
         using var execute = Start(name is null ? "execute" : $"execute {name}", ActivityKind.Server, parent, start, context, sequence);
-        execute?.SetTag("name", name)
-            .SetTag("outcome", JsonNamingPolicy.CamelCase.ConvertName(outcome.ToString()))
-            .SetStatus(outcome is RequestOutcome.Ok or RequestOutcome.Refused or RequestOutcome.Repeated
-                ? ActivityStatusCode.Unset
-                : ActivityStatusCode.Error)
+        execute?.SetAttribute("name", name)
+            .SetOutcome(outcome.ToString(), outcome is not (RequestOutcome.Ok or RequestOutcome.Refused or RequestOutcome.Repeated))
             .SetEndTime(end.UtcDateTime);
     }
 
     private Activity? Start(
         string name, ActivityKind kind, ActivityContext parent, DateTimeOffset start, in CommandContext context, long sequence) =>
         Tracing.Source.StartActivity(kind, parent, startTime: start, name: name)
-            ?.SetTag("replica", _replica)
-            .SetTag("client", CommandTraces.NameOf(context.Client))
-            .SetTag("sequence", sequence)
-            .SetTag("height", context.Height.Number)
-            .SetTag("block", context.Block.Hash.ToString());
+            ?.SetAttribute("replica", _replica)
+            .SetAttribute("client", CommandTraces.NameOf(context.Client))
+            .SetAttribute("sequence", sequence)
+            .SetAttribute("height", context.Height.Number)
+            .SetAttribute("block", context.Block.Hash.ToString());
 
     private (ActivityContext Parent, long Arrived)? Take(ClientId client, long sequence)
     {

@@ -106,9 +106,14 @@ public sealed class CommandTraces
         using var span = Source.StartActivity(kind, context, startTime: start, name: name);
         if (span is null)
             return;
-        span.SetTag("replica", _replica).SetTag("client", NameOf(client)).SetTag("sequence", firstSequence).SetTag("commands", count);
+        span.SetAttribute("replica", _replica).SetAttribute("client", NameOf(client))
+            .SetAttribute("sequence", firstSequence).SetAttribute("commands", count);
         if (block is not null)
-            span.SetTag("view", block.View.Number).SetTag("height", block.Height.Number).SetTag("block", block.Id.Hash.ToString());
+        {
+            span.SetAttribute("view", block.View.Number).SetAttribute("height", block.Height.Number)
+                .SetAttribute("block", block.Id.Hash.ToString());
+        }
+
         span.SetEndTime(Now.UtcDateTime);
     }
 

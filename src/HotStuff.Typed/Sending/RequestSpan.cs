@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 
 namespace HotStuff.Typed;
 
@@ -11,7 +10,8 @@ internal readonly struct RequestSpan(Activity? activity) : IDisposable
         if (!Tracing.Source.HasListeners())
             return default;
         var name = request.GetType().Name;
-        return new(Tracing.Source.StartActivity($"{verb} {name}", ActivityKind.Client)?.SetTag("name", name).SetTag("outcome", "ok"));
+        var span = Tracing.Source.StartActivity($"{verb} {name}", ActivityKind.Client);
+        return new(span?.SetAttribute("name", name).SetOutcome("ok", isError: false));
     }
 
     /// <summary>Records how the call failed. Messages are left out, because they may contain the users' data.</summary>
@@ -27,12 +27,11 @@ internal readonly struct RequestSpan(Activity? activity) : IDisposable
             OperationCanceledException => nameof(ClientFailure.Canceled),
             _ => exception.GetType().Name,
         };
-        activity.SetTag("outcome", JsonNamingPolicy.CamelCase.ConvertName(outcome));
         // A refusal by the rules is a normal response of the service.
         if (exception is RefusedException { Kind: RefusalKind.Refused, Code: var code })
-            activity.SetTag("code", code);
+            activity.SetOutcome(outcome, isError: false).SetAttribute("code", code);
         else
-            activity.SetStatus(ActivityStatusCode.Error);
+            activity.SetOutcome(outcome, isError: true);
         return false;
     }
 
