@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text.Json;
 using HotStuff.Hosting;
@@ -70,6 +71,22 @@ public sealed class ChangeStreamTests
         Assert.Equal(["no"], events.Response.Headers.GetValues("X-Accel-Buffering"));
         Assert.Equal(format == 1 ? "id: 2" : $"id: {last.Position}", await events.LineAsync());
         Assert.Equal(":", await PassTimeAsync(events.LineAsync()));
+    }
+
+    [Theory]
+    [InlineData(true, "feed-position 0, Stock 1, feed-position 1")]
+    [InlineData(false, "Stock 1")]
+    public async Task Only_an_EventSource_gets_each_position_in_an_event_with_data(bool isEventSource, string expected)
+    {
+        await using var host = await WebHost.StartAsync(_chain);
+        host.Http.DefaultRequestHeaders.Add("Accept", "text/event-stream");
+        host.Http.DefaultRequestHeaders.CacheControl = isEventSource ? new() { NoCache = true } : null;
+        await using var stream = await host.Http.GetStreamAsync(new Uri("/changes", UriKind.Relative));
+
+        await StockAsync(1);
+
+        var events = await SseParser.Create(stream).EnumerateAsync().Take(expected.Split(',').Length).ToListAsync().Soon();
+        Assert.Equal(expected, string.Join(", ", events.Select(item => $"{item.EventType} {item.EventId?.Split('-')[0]}")));
     }
 
     [Fact]

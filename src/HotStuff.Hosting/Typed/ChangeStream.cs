@@ -26,6 +26,12 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
     private static readonly TimeSpan MaxCheck = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxWrite = TimeSpan.FromSeconds(60);
 
+    private static readonly byte[] NoEvent = "\n"u8.ToArray();
+    private static readonly byte[] PositionEvent = "event: feed-position\ndata: {}\n\n"u8.ToArray();
+
+    // Some EventSource libraries ignore an id without data. Only an EventSource gets an event, because it drops those without a listener.
+    // Released programs that parse the stream themselves take each event for a change.
+    private readonly byte[] _afterId = IsEventSource(http.Request.Headers) ? PositionEvent : NoEvent;
     private readonly IHotStuffClient _client = http.RequestServices.GetRequiredService<TypedClient>().Client;
     private readonly TimeProvider _time = http.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
     private readonly CancellationToken _ended = end.Token;
@@ -80,7 +86,9 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
             await KeepAliveAsync(opening, MaxCheck);
             var reader = await opening;
             // A subscriber that has named no position needs one to reconnect with.
-            await WriteAsync(after is null && reader.Position is { } start ? EventPage.IdOf(start, _client) : []);
+            await (after is null && reader.Position is { } start
+                ? WriteAsync(EventPage.IdOf(start, _client), _afterId)
+                : WriteAsync(ReadOnlyMemory<byte>.Empty));
             await FollowAsync(feed, reader);
         }
         catch (HotStuffException exception) when (Problems.Of<RefusalKind>(exception, _ => 409) is { } problem)
@@ -109,7 +117,7 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
 
             if (page is not null)
             {
-                await WriteAsync(page.TextAfter(position!.Value.Number));
+                await WriteAsync(page.TextAfter(position!.Value.Number), _afterId);
             }
             else
             {
@@ -137,7 +145,7 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
         var reading = mayWait ? ReadAsync() : limits.CatchingUp.RunAsync(address, ReadAsync, _ended);
         await KeepAliveAsync(reading, Heartbeat);
         var page = await reading;
-        await WriteAsync(page.Text);
+        await WriteAsync(page.Text, _afterId);
         limits.Release(end);
         return page;
     }
@@ -157,12 +165,17 @@ internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLi
         await task;
     }
 
-    private async Task WriteAsync(ReadOnlyMemory<byte> text)
+    /// <summary>Whether a request has the headers that the HTML standard gives to an EventSource.</summary>
+    private static bool IsEventSource(IHeaderDictionary headers) =>
+        headers.Accept == "text/event-stream" && headers.CacheControl == "no-cache";
+
+    private async Task WriteAsync(ReadOnlyMemory<byte> text, ReadOnlyMemory<byte> ending = default)
     {
         SetHeaders();
         end.CancelAfter(MaxWrite);
         for (; !text.IsEmpty; text = text[Math.Min(SliceBytes, text.Length)..])
             await http.Response.Body.WriteAsync(text[..Math.Min(SliceBytes, text.Length)], _ended);
+        await http.Response.Body.WriteAsync(ending, _ended);
         await http.Response.Body.FlushAsync(_ended);
         end.CancelAfter(Timeout.InfiniteTimeSpan);
     }

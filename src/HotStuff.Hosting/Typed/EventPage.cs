@@ -41,9 +41,9 @@ internal sealed class EventPage
     /// <summary>The number of the change before the page.</summary>
     public long After => _positions[0].Number - 1;
 
-    /// <summary>An id without an event. A subscriber sees no event, but sends this id when it reconnects.</summary>
+    /// <summary>The id with which a subscriber reconnects. Each stream ends this block in its own way.</summary>
     public static byte[] IdOf(ChangePosition position, IHotStuffClient client) =>
-        Encoding.ASCII.GetBytes($"id: {(MayHavePositions(client) ? position : new ChangePosition(position.Number, history: 0))}\n\n");
+        Encoding.ASCII.GetBytes($"id: {(MayHavePositions(client) ? position : new ChangePosition(position.Number, history: 0))}\n");
 
     public ChangePosition PositionOf(long number) => _positions[number - After - 1];
 
