@@ -277,6 +277,11 @@ says 'no authority of this epoch'
 pay alpha 200 beta 100
 is_owed beta alpha 3000
 
+step "alpha has done all this without loading the project's curve code"
+loaded() { as "$1" cat "/proc/${programs[$1]}/maps" "/proc/${signers[$1]}/maps" | grep -c HotStuff.Curves.dll || true; }
+[ "$(loaded delta)" != 0 ] || fail 'delta does not use the built-in verifier'
+[ "$(loaded alpha)" = 0 ] || fail 'alpha has loaded HotStuff.Curves'
+
 step 'the auditor verifies a statement of the last epoch with the first genesis file'
 jq .receipt <<< "$said" | as beta tee statement.json > /dev/null
 send statement.json beta auditor
