@@ -114,6 +114,8 @@ public sealed class SigningQueueTests : IDisposable
             _answered.Add(id);
         }
 
+        public void Fail(HsmException problem) => throw problem;
+
         public void Flush()
         {
         }

@@ -14,9 +14,11 @@ public static class HotStuffProcess
     public static string Folder { get; } = Checkout.OutputOf("src/HotStuff.Host");
 
     /// <summary>Runs the program to completion, and fails after the timeout.</summary>
-    public static async Task<ProcessResult> RunAsync(TimeSpan bound, params string[] arguments)
+    public static Task<ProcessResult> RunAsync(TimeSpan bound, params string[] arguments) => RunAsync(_ => { }, bound, arguments);
+
+    internal static async Task<ProcessResult> RunAsync(Action<ProcessStartInfo> configure, TimeSpan bound, string[] arguments)
     {
-        using var process = Start(arguments);
+        using var process = Start(configure, arguments);
         process.StandardInput.Close();
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
@@ -49,7 +51,9 @@ public static class HotStuffProcess
     public static Task<ProcessResult> RunAsync(params string[] arguments) => RunAsync(DefaultBound, arguments);
 
     /// <summary>Starts the program, with pipes for its standard streams.</summary>
-    public static TestProcess Start(params string[] arguments)
+    public static TestProcess Start(params string[] arguments) => Start(_ => { }, arguments);
+
+    internal static TestProcess Start(Action<ProcessStartInfo> configure, string[] arguments)
     {
         var name = OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff";
         var info = new ProcessStartInfo(Path.Combine(Folder, name), arguments)
@@ -59,6 +63,7 @@ public static class HotStuffProcess
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        configure(info);
         return TestProcess.Start(info);
     }
 }

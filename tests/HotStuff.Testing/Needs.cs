@@ -20,4 +20,7 @@ public enum Needs
 
     /// <summary>mkfs.ext4, and the right to mount its image.</summary>
     DiskImage,
+
+    /// <summary>The package softhsm2.</summary>
+    SoftHsm,
 }

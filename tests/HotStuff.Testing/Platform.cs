@@ -35,6 +35,7 @@ internal static class Platform
         Needs.IPv6 when !CanBind(IPAddress.IPv6Loopback) => "needs IPv6",
         Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
         Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
+        Needs.SoftHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
         _ => null,
     });
 

@@ -137,6 +137,8 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
             return null;
         if (frame.Kind == SignerFrameKind.Busy)
             throw new IOException("it serves another node");
+        if (frame.Kind == SignerFrameKind.HsmUnavailable)
+            throw new IOException("it cannot use its PKCS#11 token, and its log says why");
         if (frame.Kind != SignerFrameKind.Greeting || SignerGreeting.TryDecode(frame.Content.Span) is not { } greeting)
             return null;
         // The signer stays silent while the node sends no requests.

@@ -6,7 +6,7 @@ namespace HotStuff.Signer;
 /// The signer's side of a connection to a node. Two threads serve it: while one waits for the disk, the other reads requests. This avoids
 /// needless thread hand-offs.
 /// </summary>
-internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQueue queue) : ISigningClient
+internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQueue queue, HsmMonitor hsm) : ISigningClient
 {
     private readonly SignerFrameReader _reader = new(stream);
     private readonly SignerFrameWriter _writer = new(stream);
@@ -18,15 +18,16 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
     {
         _writer.Add(SignerFrameKind.Greeting, 0, greeting.Encode());
         _writer.Flush();
-        var second = new Thread(Serve) { IsBackground = true, Name = "signer connection" };
+        using var workers = new HsmWorkers();
+        var second = new Thread(() => Serve(workers)) { IsBackground = true, Name = "signer connection" };
         second.Start();
-        Serve();
+        Serve(workers);
         second.Join();
     }
 
-    public void Reject()
+    public void Reject(SignerFrameKind reason)
     {
-        _writer.Add(SignerFrameKind.Busy, 0, []);
+        _writer.Add(reason, 0, []);
         _writer.Flush();
     }
 
@@ -42,14 +43,17 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
     /// <inheritdoc/>
     public void Flush() => _writer.Flush();
 
-    private void Serve()
+    /// <inheritdoc/>
+    public void Fail(HsmException problem) => hsm.Fail(problem);
+
+    private void Serve(HsmWorkers workers)
     {
-        while (ReadUntilRecorded() is { } waiting)
+        while (ReadUntilRecorded(workers) is { } waiting)
             queue.Record(waiting);
     }
 
     /// <summary>Responds to requests until one needs the signing record, and returns that request; null after a disconnect.</summary>
-    private SigningQueue.Waiting? ReadUntilRecorded()
+    private SigningQueue.Waiting? ReadUntilRecorded(HsmWorkers workers)
     {
         lock (_reading)
         {
@@ -63,7 +67,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
                     break;
                 }
 
-                var waiting = Take(frame);
+                var waiting = Take(frame, workers);
                 // Flush, because the next step may block.
                 if (waiting is not null || !_reader.HasNext)
                     _writer.Flush();
@@ -89,8 +93,9 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
     }
 
     /// <summary>Responds to a request, or returns the request if it needs the signing record.</summary>
-    private SigningQueue.Waiting? Take(SignerFrame frame)
+    private SigningQueue.Waiting? Take(SignerFrame frame, HsmWorkers workers)
     {
+        var id = frame.Id;
         var rest = frame.Content[ReplicaPublicKeys.NameSize..];
         var last = frame.Kind == SignerFrameKind.Find ? SignerFrame.DecodeEpoch(rest.Span) : null;
         var found = keys.Find(frame.Content.Span[..ReplicaPublicKeys.NameSize], last);
@@ -98,11 +103,25 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
             found = null;
         if (found is null || frame.Kind == SignerFrameKind.Find)
         {
-            Answer(frame.Id, Signature.None, found is null ? SigningRefusal.UnknownKeys : null);
+            // An epoch must not start with keys that the token lacks. Once it has started, a refusal would stop the node.
+            if (found is { IsInHsm: true } && last is null && found != keys.Current)
+                Offload(workers, () => Answer(id, Signature.None, keys.AreUsable(found) ? null : SigningRefusal.UnknownKeys));
+            else
+                Answer(id, Signature.None, found is null ? SigningRefusal.UnknownKeys : null);
             return null;
         }
 
         var key = frame.Kind == SignerFrameKind.Sign ? SigningKey.Identity : SigningKey.Share;
-        return queue.Take(new SigningRequest(frame.Id, found, key, rest.ToArray()), this);
+        var request = new SigningRequest(id, found, key, rest.ToArray());
+        if (!found.IsInHsm || StatementKind.Of(request.Statement) is { IsOfConsensus: true })
+            return queue.Take(request, this);
+        Offload(workers, () => queue.Take(request, this));
+        return null;
     }
+
+    private void Offload(HsmWorkers workers, Action respond) => workers.Run(() =>
+    {
+        respond();
+        Flush();
+    });
 }

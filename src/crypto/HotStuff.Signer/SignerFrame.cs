@@ -30,6 +30,9 @@ internal enum SignerFrameKind : byte
 
     /// <summary>Signer: a <see cref="SigningRefusal"/> (1 byte).</summary>
     Refused = 7,
+
+    /// <summary>Signer: it cannot use its PKCS#11 token at the moment, and closes this connection.</summary>
+    HsmUnavailable = 8,
 }
 
 /// <summary>A signer protocol frame: remaining length (2 bytes, big-endian), kind (1), request id (4; 0 if none), content.</summary>

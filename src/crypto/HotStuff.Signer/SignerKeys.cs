@@ -62,6 +62,21 @@ internal sealed class SignerKeys(KeyFileSigner current, ChainId chain, string si
         }
     }
 
+    /// <summary>Whether the token signs with the keys of a proposed epoch. Thread-safe.</summary>
+    public bool AreUsable(ReplicaSigner keys)
+    {
+        try
+        {
+            keys.CheckHsm();
+            return true;
+        }
+        catch (HsmException problem)
+        {
+            log.Note(problem.Message);
+            return false;
+        }
+    }
+
     public void Dispose()
     {
         foreach (var (_, signer) in _known)

@@ -16,13 +16,14 @@ internal sealed class SignerServer : IDisposable
     private readonly KeyLock _keyLock;
     private readonly SignerKeys _keys;
     private readonly SigningQueue _queue;
+    private readonly HsmMonitor _hsm;
+    private readonly ReplicaSigner _standIn;
     private readonly CountedLog _log;
     private readonly ChainId _chain;
     private readonly string? _tokenFile;
-    private readonly Lock _lock = new();
     private readonly ConnectionLimit<Caller> _connections = new(MaxConnections, caller => !caller.IsAuthenticated, caller => caller.End());
     private readonly Thread _thread;
-    private bool _isServing;
+    private Caller? _served;
     private int _hasEnded;
 
     private SignerServer(SignerOptions options, Action<string> log, Action<string> inform)
@@ -34,14 +35,22 @@ internal sealed class SignerServer : IDisposable
         if (_tokenFile is null && options.Address is SignerAddress.Remote { IsOfThisMachine: true } port)
             _tokenFile = SignerToken.MakeFile(keyFile, port, log);
         var token = _tokenFile is null ? "" : TokenFile.Load(_tokenFile, SignerToken.MinLength);
-        var keys = ReplicaKeyFile.LoadOfAnyEpoch(keyFile, EpochConfiguration.Of(genesis));
-        var signer = new KeyFileSigner(keys, keyFile, (line, isProblem) => (isProblem ? log : inform)(line));
+        var keys = ReplicaKeyFile.Read(keyFile, _chain, genesis.Signatures, options.Hsm).CreateSigner();
+        var signer = new KeyFileSigner(keys, keyFile, (line, isProblem) => (isProblem ? log : inform)(line), options.Hsm);
         _keys = new SignerKeys(signer, _chain, genesis.Signatures, _log);
         try
         {
             _keyLock = KeyLock.Acquire(keyFile);
             _queue = new SigningQueue(_chain, SigningRecordFile.Open(options.RecordDirectory, new RecordOwner(_chain, Replica)), _log);
-            _listener = SignerListener.Start(options.Address, new OwnCertificate(_chain, () => _keys.Current, TimeProvider.System), token);
+            _hsm = new HsmMonitor(
+                () => _keys.Current,
+                options.HsmCheckInterval,
+                problem => (problem is null ? inform : log)(problem ?? "the PKCS#11 token is available, and signing resumes"),
+                () => Volatile.Read(ref _served)?.End());
+            // Without the token, other keys sign the certificate. The node accepts no greeting then, but learns why it is rejected.
+            _standIn = ReplicaKeys.Generate(_chain, new Ed25519Suite(), Replica, token: null).CreateSigner();
+            var certificate = new OwnCertificate(_chain, () => CanSign ? _keys.Current : _standIn, TimeProvider.System);
+            _listener = SignerListener.Start(options.Address, certificate, token);
         }
         catch
         {
@@ -54,6 +63,9 @@ internal sealed class SignerServer : IDisposable
     }
 
     public ReplicaId Replica => _keys.Current.Replica;
+
+    /// <summary>False while the keys are in a PKCS#11 token that cannot be used.</summary>
+    public bool CanSign => _hsm.CanSign;
 
     /// <summary>
     /// Faults when the signing record cannot be written. Statements that need the record are no longer signed after that.
@@ -82,6 +94,8 @@ internal sealed class SignerServer : IDisposable
     // After a failed start, some of these files are not open.
     private void CloseFiles()
     {
+        _hsm?.Dispose();
+        _standIn?.Dispose();
         _queue?.Dispose();
         _keys.Dispose();
         _keyLock?.Dispose();
@@ -107,7 +121,11 @@ internal sealed class SignerServer : IDisposable
             if (secured is null)
                 _log.Note($"turned a caller away that does not have the token in {_tokenFile}");
             else
-                await ServeOnThreadAsync(new SignerConnection(secured, _keys, _queue)).ConfigureAwait(false);
+                await ServeOnThreadAsync(caller, secured).ConfigureAwait(false);
+        }
+        catch (HsmException problem)
+        {
+            _hsm.Fail(problem);
         }
         catch (Exception e) when (
             e is IOException or SocketException or ObjectDisposedException or AuthenticationException or OperationCanceledException)
@@ -120,18 +138,22 @@ internal sealed class SignerServer : IDisposable
         }
     }
 
-    private Task ServeOnThreadAsync(SignerConnection node) =>
-        Task.Factory.StartNew(() => Serve(node), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private Task ServeOnThreadAsync(Caller caller, Stream secured) =>
+        Task.Factory.StartNew(() => Serve(caller, secured), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private void Serve(SignerConnection node)
+    private void Serve(Caller caller, Stream secured)
     {
-        bool isSecond;
-        lock (_lock)
-            (isSecond, _isServing) = (_isServing, true);
-        if (isSecond)
+        var node = new SignerConnection(secured, _keys, _queue, _hsm);
+        if (!CanSign)
+        {
+            node.Reject(SignerFrameKind.HsmUnavailable);
+            return;
+        }
+
+        if (Interlocked.CompareExchange(ref _served, caller, null) is not null)
         {
             _log.Note("rejected a second node: one is already connected");
-            node.Reject();
+            node.Reject(SignerFrameKind.Busy);
             return;
         }
 
@@ -141,8 +163,7 @@ internal sealed class SignerServer : IDisposable
         }
         finally
         {
-            lock (_lock)
-                _isServing = false;
+            Volatile.Write(ref _served, null);
         }
     }
 
@@ -166,7 +187,11 @@ internal sealed class SignerServer : IDisposable
 }
 
 /// <summary>Settings of a signer process. Without a token file, <see cref="SignerToken"/> applies.</summary>
-internal sealed record SignerOptions(Genesis Genesis, string KeyFile, string RecordDirectory, SignerAddress Address, string? TokenFile);
+internal sealed record SignerOptions(
+    Genesis Genesis, string KeyFile, string RecordDirectory, SignerAddress Address, string? TokenFile, IHsm? Hsm = null)
+{
+    public TimeSpan HsmCheckInterval { get; init; } = TimeSpan.FromSeconds(2);
+}
 
 /// <summary>Logs the 1st, 10th, 100th, ... occurrence of a line, so that callers cannot flood the log. Thread-safe.</summary>
 internal sealed class CountedLog(Action<string> log)

@@ -32,7 +32,7 @@ internal sealed class SigningQueue(ChainId chain, SigningRecordFile file, Counte
         if (WhyNot(kind, request) is { } refusal)
             Refuse(kind, refusal);
         else if (kind!.Policy == SigningPolicy.Free)
-            client.Answer(request.Id, request.Sign(), null);
+            request.SignFor(client);
         else if (RecordedStatement.TryRead(chain, kind, request.Statement) is { } statement)
             return new Waiting(kind, statement, request, client);
         else
@@ -120,8 +120,14 @@ internal sealed class SigningQueue(ChainId chain, SigningRecordFile file, Counte
         {
             var (kind, _, request, client) = batch[i];
             if (refusals[i] is { } refusal)
+            {
                 Log(kind, refusal);
-            client.Answer(request.Id, refusals[i] is null ? request.Sign() : Signature.None, refusals[i]);
+                client.Answer(request.Id, Signature.None, refusal);
+            }
+            else
+            {
+                request.SignFor(client);
+            }
         }
 
         foreach (var client in batch.Select(waiting => waiting.Client).Distinct())
@@ -136,7 +142,17 @@ internal sealed class SigningQueue(ChainId chain, SigningRecordFile file, Counte
 internal sealed record SigningRequest(uint Id, ReplicaSigner Keys, SigningKey Key, byte[] Statement)
 {
     /// <summary>Signs without any check.</summary>
-    public Signature Sign() => Key == SigningKey.Share ? Keys.SignShare(Statement) : Keys.Sign(Statement);
+    public void SignFor(ISigningClient client)
+    {
+        try
+        {
+            client.Answer(Id, Key == SigningKey.Share ? Keys.SignShare(Statement) : Keys.Sign(Statement), null);
+        }
+        catch (HsmException problem)
+        {
+            client.Fail(problem);
+        }
+    }
 }
 
 /// <summary>Receives responses from any thread. Must not throw.</summary>
@@ -144,6 +160,9 @@ internal interface ISigningClient
 {
     /// <summary>Sends a signature or a refusal, possibly buffered until <see cref="Flush"/>.</summary>
     void Answer(uint id, Signature signature, SigningRefusal? refusal);
+
+    /// <summary>Ends the connection without a response.</summary>
+    void Fail(HsmException problem);
 
     void Flush();
 }

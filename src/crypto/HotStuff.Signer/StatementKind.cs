@@ -40,6 +40,12 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
 
     public static StatementKind End { get; } = new("end of an epoch", "hotstuff/end/1", SigningKey.Share, SigningPolicy.Recorded);
 
+    /// <summary>
+    /// A false status is a tolerated Byzantine fault. A status promises not to vote in earlier views, and the signer records that promise
+    /// with the accompanying complaint.
+    /// </summary>
+    public static StatementKind Status { get; } = new("status", "hotstuff/status/1", SigningKey.Identity, SigningPolicy.Free);
+
     /// <summary>A response to a client's query. The client can retry or ask another replica.</summary>
     public static StatementKind Answer { get; } = new("answer", "hotstuff/answer/1", SigningKey.Identity, SigningPolicy.Free);
 
@@ -51,9 +57,7 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         Proposal,
         Checkpoint,
         End,
-        // A false status is a tolerated Byzantine fault. A status promises not to vote in earlier views, and the signer records that
-        // promise with the accompanying complaint.
-        new("status", "hotstuff/status/1", SigningKey.Identity, SigningPolicy.Free),
+        Status,
         // Clients need f+1 matching replies, so one lying replica is tolerated.
         new("reply", "hotstuff/reply/1", SigningKey.Identity, SigningPolicy.Free),
         new("reply", "hotstuff/reply/2", SigningKey.Identity, SigningPolicy.Free),
@@ -71,6 +75,9 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         new("withdrawal of a draft", "hotstuff/withdrawal/1", SigningKey.Identity, SigningPolicy.Withheld),
         new("approval of an epoch", "hotstuff/approval/1", SigningKey.Identity, SigningPolicy.Withheld),
     ];
+
+    /// <summary>Whether consensus waits for such signatures.</summary>
+    public bool IsOfConsensus => Policy == SigningPolicy.Recorded || this == Status;
 
     /// <summary>Classifies untrusted bytes; null for an unknown tag.</summary>
     public static StatementKind? Of(ReadOnlySpan<byte> statement)

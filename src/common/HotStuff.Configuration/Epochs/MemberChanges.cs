@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
@@ -35,6 +34,9 @@ internal sealed record MemberChanges
     /// </summary>
     public IReadOnlyList<Validator> Admitted { get; init; } = [];
 
+    /// <summary>Where new keys are generated (<c>--hsm</c>); null for software.</summary>
+    public HsmToken? Token { get; init; }
+
     public void RequireNamedOnce()
     {
         var named = new[] { Replaced, Removed, Rotated, Promoted }.SelectMany(list => HostNames.Split(list ?? ""));
@@ -68,10 +70,11 @@ internal sealed record MemberChanges
             [.. current.Validators.Except([.. replaced, .. removed, .. rotated]), .. promoted, .. AddsObservers ? [] : admitted];
         var needsKeys = renewsShares || renewed.Count > 0 || !staying.SequenceEqual(current.Validators);
         var suite = SignatureSuites.Get(current.Signatures);
-        var observerKeys = joining[voting..].ConvertAll(one =>
-            ReplicaKeys.CreateOutsideGroup(current.ChainId, suite, one.Replica, RandomNumberGenerator.GetBytes(ReplicaKeys.SecretSize)));
+        if (Token is not null)
+            ReplicaKeys.RequireHsmSupport(suite);
+        var observerKeys = joining[voting..].ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token));
         return new DraftedMembers(
-            needsKeys ? MemberKeys.Make(current, staying, renewed) : null,
+            needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null,
             [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
             [.. rotated.Select(validator => validator.Replica)])
         {

@@ -45,11 +45,16 @@ internal static class ConfigurationFile
     /// <summary>Creates a file with mode 0600. Never overwrites.</summary>
     public static void CreateSecret(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
-        if (File.Exists(path))
-            throw new ConfigurationProblemException($"{path}: the file exists; allowed: a new file, keys are never overwritten");
+        RequireNew(path);
         WriteSecret(path, content);
         FlushName(path);
     });
+
+    public static void RequireNew(string path)
+    {
+        if (File.Exists(path))
+            throw new ConfigurationProblemException($"{path}: the file exists; allowed: a new file, keys are never overwritten");
+    }
 
     /// <summary>Replaces a private file atomically.</summary>
     public static void ReplaceSecret(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>

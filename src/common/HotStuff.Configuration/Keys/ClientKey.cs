@@ -12,12 +12,17 @@ public sealed class ClientKey : IDisposable
     private const int FileVersion = 1;
     private const int MaxFileBytes = 4096;
 
-    private readonly Key _key;
+    private readonly ISigningKey _key;
 
     internal ClientKey(Key key)
+        : this(new SoftwareKey(key))
+    {
+    }
+
+    internal ClientKey(ISigningKey key)
     {
         _key = key;
-        PublicKey = key.Export(KeyBlobFormat.RawPublicKey);
+        PublicKey = Convert.FromHexString(key.PublicKey);
     }
 
     /// <summary>The Ed25519 public key.</summary>
@@ -25,35 +30,39 @@ public sealed class ClientKey : IDisposable
 
     /// <summary>Generates a key and writes an owner-only file.</summary>
     /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
-    public static ClientKey Create(string path)
+    public static ClientKey Create(string path) => Save(path, StoredKey.Generate(token: null));
+
+    internal static ClientKey Save(string path, StoredKey stored)
     {
-        var secret = System.Security.Cryptography.RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize);
-        var key = new ClientKey(Ed25519Keys.Import(secret));
+        var key = new ClientKey(stored.Open());
         ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(new JsonObject
         {
             ["version"] = FileVersion,
             ["publicKey"] = key.ToString(),
-            ["secret"] = Convert.ToHexStringLower(secret),
+            ["secret"] = stored.Encode(),
         }));
         return key;
     }
 
     /// <summary>Reads a key file.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
-    public static ClientKey Load(string path)
+    public static ClientKey Load(string path) => Load(path, hsm: null);
+
+    /// <exception cref="HsmException">The key is in a token that cannot be used.</exception>
+    internal static ClientKey Load(string path, IHsm? hsm)
     {
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var stated = fields.Text("publicKey");
-        var key = new ClientKey(Ed25519Keys.Import(fields.Secret("secret", Ed25519Keys.SecretSize)));
+        var stored = StoredKey.Read(fields, "secret", hsm);
         fields.NoOthers();
-        if (stated.Equals(key.ToString(), StringComparison.OrdinalIgnoreCase))
-            return key;
-        key.Dispose();
-        throw fields.Problem("publicKey", $"\"{GivenText.Shown(stated)}\"", "the public key that belongs to the secret");
+        if (!stated.Equals(stored.PublicKey, StringComparison.OrdinalIgnoreCase))
+            throw fields.Problem("publicKey", $"\"{GivenText.Shown(stated)}\"", "the public key that belongs to the secret");
+        (stored as HsmKey)?.Check();
+        return new ClientKey(stored.Open());
     }
 
     /// <summary>Signs with the key.</summary>
-    public Signature Sign(ReadOnlySpan<byte> statement) => new(SignatureAlgorithm.Ed25519.Sign(_key, statement));
+    public Signature Sign(ReadOnlySpan<byte> statement) => _key.Sign(statement);
 
     /// <summary>Wipes the key.</summary>
     public void Dispose() => _key.Dispose();

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration;
 
 /// <summary>In-process signer backed by a key file. The next epoch's keys are in a sibling file.</summary>
-internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileLog log) : IEpochSigner, IDisposable
+internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileLog log, IHsm? hsm = null) : IEpochSigner, IDisposable
 {
     /// <summary>Overrides the sibling file's path, for piped key files.</summary>
     public string? RenewedFile { get; init; }
@@ -36,9 +36,9 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
 
         KeyFileSigner? Read(string file)
         {
-            var read = ReplicaKeyFile.Read(file, chain, signatures).CreateSigner();
+            var read = ReplicaKeyFile.Read(file, chain, signatures, hsm).CreateSigner();
             if (areWanted(read))
-                return new KeyFileSigner(read, keyFile, log) { RenewedFile = RenewedFile };
+                return new KeyFileSigner(read, keyFile, log, hsm) { RenewedFile = RenewedFile };
             read.Dispose();
             return null;
         }

@@ -21,12 +21,13 @@ internal sealed record MemberKeys(
     public static MemberKeys Make(
         EpochConfiguration current,
         IReadOnlyCollection<Validator> staying,
-        IReadOnlyCollection<(ReplicaId Replica, ReplicaAddress Address)> renewed)
+        IReadOnlyCollection<(ReplicaId Replica, ReplicaAddress Address)> renewed,
+        HsmToken? token = null)
     {
         var suite = SignatureSuites.Get(current.Signatures);
         if (!suite.HasCommitments)
         {
-            var made = renewed.Select(one => ReplicaKeys.Create(current, one.Replica)).ToList();
+            var made = renewed.Select(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, token)).ToList();
             return new MemberKeys([.. staying, .. made.Zip(renewed, (keys, one) => keys.Describe(one.Address))], null, made, []);
         }
 

@@ -75,9 +75,15 @@ internal static class RenewedKeyFile
     {
         if (next.Find(keys.Replica) is not { } validator
             || keys.HasKeysOf(validator)
-            || Ed25519Keys.PublicKeyOf(keys.IdentitySecret) != validator.IdentityKey)
+            || keys.Identity.PublicKey != validator.IdentityKey)
         {
             return null;
+        }
+
+        if (keys.IsInHsm)
+        {
+            throw new ConfigurationProblemException(
+                $"epoch {next.Epoch.Number} gives {keys.Replica} a share key that is not the one in its PKCS#11 token; do not approve it");
         }
 
         RequireFile(keyFile);

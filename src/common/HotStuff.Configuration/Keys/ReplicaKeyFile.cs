@@ -22,8 +22,8 @@ public static class ReplicaKeyFile
         ["version"] = FileVersion,
         ["chainId"] = keys.Chain.Hash.ToString(),
         ["replica"] = keys.Replica.Index,
-        ["identitySecret"] = Convert.ToHexStringLower(keys.IdentitySecret),
-        ["shareSecret"] = Convert.ToHexStringLower(keys.ShareSecret),
+        ["identitySecret"] = keys.Identity.Encode(),
+        ["shareSecret"] = keys.Share.Encode(),
     }));
 
     /// <summary>Loads the keys of a genesis validator.</summary>
@@ -33,17 +33,19 @@ public static class ReplicaKeyFile
     public static ReplicaSigner Load(string path, Genesis genesis)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        var (fields, keys) = ReadKeys(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1);
+        var (fields, keys) = ReadKeys(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1, hsm: null);
         var index = keys.Replica.Index;
         return RequireKeys(fields, keys, genesis.Validators[index], $"validators[{index}]", $"the genesis file; {IfRenewed}");
     }
 
     /// <summary>Loads the keys of an epoch's validator or observer.</summary>
     /// <exception cref="ConfigurationProblemException">As for the genesis overload.</exception>
-    public static ReplicaSigner Load(string path, EpochConfiguration configuration)
+    public static ReplicaSigner Load(string path, EpochConfiguration configuration) => Load(path, configuration, hsm: null);
+
+    internal static ReplicaSigner Load(string path, EpochConfiguration configuration, IHsm? hsm)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        var (fields, keys) = ReadKeys(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica);
+        var (fields, keys) = ReadKeys(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica, hsm);
         var epoch = $"epoch {configuration.Epoch.Number}";
         if (configuration.FindNode(keys.Replica) is { } validator)
             return RequireKeys(fields, keys, validator, $"{keys.Replica}", epoch);
@@ -59,13 +61,14 @@ public static class ReplicaKeyFile
         return Read(path, configuration).CreateSigner();
     }
 
-    internal static ReplicaKeys Read(string path, EpochConfiguration configuration) =>
-        Read(path, configuration.ChainId, configuration.Signatures);
+    internal static ReplicaKeys Read(string path, EpochConfiguration configuration, IHsm? hsm = null) =>
+        Read(path, configuration.ChainId, configuration.Signatures, hsm);
 
-    internal static ReplicaKeys Read(string path, ChainId chain, string signatures) =>
-        ReadKeys(path, chain, signatures, EpochRules.MaxReplica).Keys;
+    internal static ReplicaKeys Read(string path, ChainId chain, string signatures, IHsm? hsm = null) =>
+        ReadKeys(path, chain, signatures, EpochRules.MaxReplica, hsm).Keys;
 
-    private static (JsonFields Fields, ReplicaKeys Keys) ReadKeys(string path, ChainId expected, string signatures, int maxReplica)
+    private static (JsonFields Fields, ReplicaKeys Keys) ReadKeys(
+        string path, ChainId expected, string signatures, int maxReplica, IHsm? hsm)
     {
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var chain = fields.Text("chainId");
@@ -77,8 +80,8 @@ public static class ReplicaKeyFile
             expected,
             SignatureSuites.Get(signatures),
             replica,
-            fields.Secret("identitySecret", Ed25519Keys.SecretSize),
-            fields.Secret("shareSecret", Ed25519Keys.SecretSize));
+            StoredKey.Read(fields, "identitySecret", hsm),
+            StoredKey.Read(fields, "shareSecret", hsm));
         fields.NoOthers();
         return (fields, keys);
     }

@@ -13,13 +13,15 @@ public sealed class ReplicaKeys
 
     private readonly ISignatureSuite _suite;
 
-    internal ReplicaKeys(ChainId chain, ISignatureSuite suite, ReplicaId replica, byte[] identitySecret, byte[] shareSecret)
+    internal ReplicaKeys(ChainId chain, ISignatureSuite suite, ReplicaId replica, StoredKey identity, StoredKey share)
     {
         Chain = chain;
         _suite = suite;
         Replica = replica;
-        IdentitySecret = identitySecret;
-        ShareSecret = shareSecret;
+        Identity = identity;
+        Share = share;
+        if (IsInHsm)
+            RequireHsmSupport(suite);
     }
 
     /// <summary>The keys' chain.</summary>
@@ -28,9 +30,15 @@ public sealed class ReplicaKeys
     /// <summary>The keys' owner.</summary>
     public ReplicaId Replica { get; }
 
-    internal byte[] IdentitySecret { get; }
+    internal StoredKey Identity { get; }
 
-    internal byte[] ShareSecret { get; }
+    internal StoredKey Share { get; }
+
+    internal bool IsInHsm => Identity is HsmKey || Share is HsmKey;
+
+    internal byte[] IdentitySecret => Identity.Secret;
+
+    internal byte[] ShareSecret => Share.Secret;
 
     /// <summary>Generates one replica's keys. Schemes with commitments need <see cref="KeyGenerator"/> or a ceremony instead.</summary>
     /// <exception cref="ConfigurationProblemException">The signature scheme has commitments.</exception>
@@ -42,7 +50,7 @@ public sealed class ReplicaKeys
             throw new ConfigurationProblemException(
                 $"{suite.Name} keys cannot be generated for a single replica: "
                 + "hotstuff epoch draft generates them for all replicas at once");
-        return CreateOutsideGroup(configuration.ChainId, suite, replica, RandomNumberGenerator.GetBytes(SecretSize));
+        return Generate(configuration.ChainId, suite, replica, token: null);
     }
 
     /// <summary>Returns the replica's public description.</summary>
@@ -56,12 +64,27 @@ public sealed class ReplicaKeys
     /// <exception cref="ConfigurationProblemException">The share secret is invalid.</exception>
     public ReplicaSigner CreateSigner() => new(
         Replica,
-        IdentitySecret,
-        _suite.ImportShare(ShareSecret)
-            ?? throw new ConfigurationProblemException($"the share secret of {Replica} is not a valid {_suite.Name} key"));
+        Identity.Open(),
+        (Share as HsmKey)?.OpenAsShare() ?? _suite.ImportShare(ShareSecret)
+            ?? throw new ConfigurationProblemException($"the share secret of {Replica} is not a valid {_suite.Name} key"),
+        [.. new[] { Identity, Share }.OfType<HsmKey>()]);
 
     /// <summary>Names the owner, without secrets.</summary>
     public override string ToString() => $"keys of {Replica} on {Chain}";
+
+    internal static void RequireHsmSupport(ISignatureSuite suite)
+    {
+        if (suite is not Ed25519Suite)
+        {
+            throw new ConfigurationProblemException(
+                $"replica keys for {suite.Name} signatures cannot be in a token, because PKCS#11 has no BLS; only authority keys can");
+        }
+    }
+
+    /// <summary>Generates both keys, in software if there is no token.</summary>
+    internal static ReplicaKeys Generate(ChainId chain, ISignatureSuite suite, ReplicaId replica, HsmToken? token) => token is null
+        ? CreateOutsideGroup(chain, suite, replica, RandomNumberGenerator.GetBytes(SecretSize))
+        : new(chain, suite, replica, token.Generate(), token.Generate());
 
     /// <summary>Generates the share key alone. With a threshold scheme it is a placeholder, which a promotion replaces.</summary>
     internal static ReplicaKeys CreateOutsideGroup(ChainId chain, ISignatureSuite suite, ReplicaId replica, byte[] identitySecret) =>

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using HotStuff.Consensus;
-using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
@@ -8,24 +7,28 @@ namespace HotStuff.Crypto;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaSigner : IReplicaSigner, IDisposable
 {
-    private readonly Key _identity;
+    private readonly ISigningKey _identity;
     private readonly IShareSigner _share;
+    private readonly HsmKey[] _inHsm;
 
-    internal ReplicaSigner(ReplicaId replica, ReadOnlySpan<byte> identitySecret, IShareSigner share)
+    internal ReplicaSigner(ReplicaId replica, ISigningKey identity, IShareSigner share, HsmKey[] inHsm)
     {
         Replica = replica;
-        _identity = Ed25519Keys.Import(identitySecret);
+        _identity = identity;
         _share = share;
+        _inHsm = inHsm;
     }
 
     /// <inheritdoc/>
     public ReplicaId Replica { get; }
 
     /// <summary>The public identity key, as in the genesis file.</summary>
-    public string IdentityKey => Ed25519Keys.PublicKeyOf(_identity);
+    public string IdentityKey => _identity.PublicKey;
 
     /// <summary>The public share key, as in the genesis file.</summary>
     public string ShareKey => _share.ShareKey;
+
+    internal bool IsInHsm => _inHsm.Length > 0;
 
     /// <summary>Whether these are a validator's keys.</summary>
     public bool HasKeysOf(Validator validator)
@@ -38,12 +41,19 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
     public Signature SignShare(ReadOnlySpan<byte> statement) => _share.Sign(statement);
 
     /// <inheritdoc/>
-    public Signature Sign(ReadOnlySpan<byte> statement) => new(SignatureAlgorithm.Ed25519.Sign(_identity, statement));
+    public Signature Sign(ReadOnlySpan<byte> statement) => _identity.Sign(statement);
 
     /// <summary>Wipes the keys.</summary>
     public void Dispose()
     {
         _identity.Dispose();
         _share.Dispose();
+    }
+
+    /// <exception cref="HsmException">A key is in a token that cannot be used.</exception>
+    internal void CheckHsm()
+    {
+        foreach (var key in _inHsm)
+            key.Check();
     }
 }

@@ -49,12 +49,12 @@ internal sealed class Member
         && host.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '.' or '-' or '_' or ':');
 
     public static Member Sign(
-        string name, string signatures, ReplicaAddress address, byte[] identitySecret, string shareKey, ClientKey? authority)
+        string name, string signatures, ReplicaAddress address, StoredKey identityKey, string shareKey, ClientKey? authority)
     {
-        using var identity = Ed25519Keys.Import(identitySecret);
-        var member = new Member(name, signatures, address, Ed25519Keys.PublicKeyOf(identity), shareKey, authority?.ToString());
+        using var identity = identityKey.Open();
+        var member = new Member(name, signatures, address, identity.PublicKey, shareKey, authority?.ToString());
         var statement = member.Statement();
-        member._signature = Convert.ToHexStringLower(SignatureAlgorithm.Ed25519.Sign(identity, statement));
+        member._signature = Convert.ToHexStringLower(identity.Sign(statement).Bytes.Span);
         member._authoritySignature = authority is null ? null : Convert.ToHexStringLower(authority.Sign(statement).Bytes.Span);
         return member;
     }

@@ -45,16 +45,22 @@ internal sealed class SignerCommand : HostCommand
             ParentPipe.Watch(stop);
         var address = AddressOf(arguments.GetRequiredValue(_listen));
         await using var log = NodeLog.Create(new LogControl("info"), "signer", new LogFileSettings());
+        using var hsm = new Pkcs11Hsm(isUnattended: true);
         using var server = SignerServer.Start(
             new SignerOptions(
                 Genesis.Load(arguments.GetRequiredValue(_genesis)),
                 arguments.GetRequiredValue(_key),
                 arguments.GetRequiredValue(_record),
                 address,
-                arguments.GetValue(_tokenFile)),
+                arguments.GetValue(_tokenFile),
+                hsm),
             line => log.Warning("{Line:l}", line),
             line => log.Information("{Line:l}", line));
-        log.Information("ready: signs for {Owner:l} at {Address:l}, pid {Pid}", $"{server.Replica}", $"{address}", Environment.ProcessId);
+        var (owner, pid) = ($"{server.Replica}", Environment.ProcessId);
+        if (server.CanSign)
+            log.Information("ready: signs for {Owner:l} at {Address:l}, pid {Pid}", owner, $"{address}", pid);
+        else
+            log.Information("waiting for the PKCS#11 token of {Owner:l}, at {Address:l}, pid {Pid}", owner, $"{address}", pid);
         await Task.WhenAny(server.WhenFailed, Task.Delay(Timeout.Infinite, stop.Token));
         if (server.WhenFailed.Exception is { InnerException: { } problem })
             throw new ProblemException($"the signing record cannot be written, so the signer cannot sign: {problem.Message}");

@@ -29,7 +29,7 @@ internal sealed class BackupKeyOptions
         {
             if (file is not null)
                 throw ProblemException.Usage("--key cannot be combined with --client-key");
-            var client = ClientKey.Load(clientFile);
+            var client = ClientKey.Load(clientFile, Pkcs11Hsm.Shared);
             return (new BackupKey(client.PublicKey, statement => client.Sign(statement)), client);
         }
 
@@ -40,7 +40,8 @@ internal sealed class BackupKeyOptions
         var epoch = BackupWriter.NewestEpochOf(options, status);
         file ??= epoch.Committee.Members.Select(local!.KeyFile).FirstOrDefault(File.Exists)
             ?? throw ProblemException.Usage("--key or --client-key is missing, and --dir has no key file of a current replica");
-        var replica = ReplicaKeyFile.LoadOfAnyEpoch(file, epoch);
+        var replica = ReplicaKeyFile.Read(file, epoch, Pkcs11Hsm.Shared).CreateSigner();
+        replica.CheckHsm();
         return (BackupKey.Of(replica), replica);
     }
 }

@@ -50,7 +50,8 @@ internal sealed class EpochApproveCommand : HostCommand
             throw new ProblemException($"{file}: {swapped}");
         foreach (var other in arguments.GetValue(_merge) ?? [])
             next = next.Merge(NextEpoch.Load(other));
-        var keys = arguments.GetRequiredValue(_keys).Select(key => (File: key, Own: ReplicaKeyFile.Read(key, next.Configuration))).ToList();
+        var keys = arguments.GetRequiredValue(_keys)
+            .Select(key => (File: key, Own: ReplicaKeyFile.Read(key, next.Configuration, Pkcs11Hsm.Shared))).ToList();
 
         var genesis = _current.IsGiven(arguments) ? null : GenesisBeside(arguments.GetRequiredValue(_keys), next);
         var chain = _current.IsGiven(arguments) || genesis is not null ? _current.Read(arguments, genesis) : null;

@@ -52,6 +52,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "--refresh",
         "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
+    private readonly HsmOption _hsm = new("the keys of --rotate, --replace and --add");
     private readonly MoveOption _moves = new();
     private readonly MemberOptions _owners = new();
     private readonly LimitOptions _limits = new();
@@ -62,6 +63,7 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         _current.AddTo(this);
         Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
+        Add(_hsm.Option);
         Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);
     }
@@ -93,6 +95,7 @@ internal sealed class EpochDraftCommand : HostCommand
             AddsObservers = arguments.GetValue(_asObservers),
             Hosts = arguments.GetValue(_hosts),
             BasePort = arguments.GetValue(_basePort),
+            Token = _hsm.Read(arguments),
         };
         CheckChanges(arguments);
         changes.RequireNamedOnce();
@@ -169,6 +172,8 @@ internal sealed class EpochDraftCommand : HostCommand
         if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage(
                 $"--refresh cannot be combined with {other.Name}: the group key can only be kept if the replicas stay the same");
+        if (arguments.IsGiven(_hsm.Option) && !((Option[])[_rotate, _replace, _add]).Any(arguments.IsGiven))
+            throw ProblemException.Usage("--hsm needs --rotate, --replace or --add; an authority's key comes from client-key --hsm");
         if (arguments.GetValue(_distributed) && arguments.IsGiven(_rotate))
             throw ProblemException.Usage(
                 "--distributed cannot be combined with --rotate; use --replace to replace the replica with a new one");

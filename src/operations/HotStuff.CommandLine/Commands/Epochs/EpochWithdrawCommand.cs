@@ -38,7 +38,7 @@ internal sealed class EpochWithdrawCommand : HostCommand
         IReadOnlyList<ProposalAnswer> answers = [];
         foreach (var key in arguments.GetRequiredValue(_keys))
         {
-            using var signer = ReplicaKeyFile.Load(key, current);
+            using var signer = ReplicaKeyFile.Load(key, current, Pkcs11Hsm.Shared);
             answers = await HotStuffClient.WithdrawAsync(
                 _current.Read(arguments), Withdrawal.Create(signer, next), CurrentReplicas.AnswerBound, cancellationToken);
         }

@@ -25,6 +25,8 @@ internal sealed class MemberCreateCommand : HostCommand
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
+    private readonly HsmOption _hsm = new("your replica's keys, and by default the key of --authority,");
+    private readonly HsmOption _authorityHsm = new("the key of --authority", "--authority-hsm");
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");
 
     public MemberCreateCommand()
@@ -32,7 +34,7 @@ internal sealed class MemberCreateCommand : HostCommand
     {
         Arguments.Add(_name);
         _host.Required = true;
-        Add(_host, _authority, _signatures, _basePort, _out);
+        Add(_host, _authority, _signatures, _basePort, _hsm.Option, _authorityHsm.Option, _out);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff member create alpha --host alpha.example --authority"];
@@ -43,6 +45,12 @@ internal sealed class MemberCreateCommand : HostCommand
         if (!ListedOwner.IsName(name))
             throw ProblemException.Usage($"NAME is '{name}'; allowed: {ListedOwner.AllowedName}");
         var address = AddressOf(arguments);
+        var signatures = arguments.GetRequiredValue(_signatures);
+        var (token, authorityToken) = (_hsm.Read(arguments), _authorityHsm.Read(arguments));
+        if (token is not null)
+            ReplicaKeys.RequireHsmSupport(SignatureSuites.Get(signatures));
+        if (authorityToken is not null && !arguments.GetValue(_authority))
+            throw ProblemException.Usage($"{_authorityHsm.Option.Name} is only for {_authority.Name}");
         var directory = arguments.GetRequiredValue(_out);
         var memberFile = Path.Combine(directory, $"{name}.member.json");
         var keyFile = Path.Combine(directory, MemberKey.FileName);
@@ -51,8 +59,12 @@ internal sealed class MemberCreateCommand : HostCommand
             throw ProblemException.Usage($"{existing} exists and was not changed; --out DIR writes elsewhere");
 
         CommonOptions.MakeDirectory(_out.Name, directory);
-        using var authority = authorityFile is null ? null : ClientKey.Create(authorityFile);
-        var key = MemberKey.Create(name, arguments.GetRequiredValue(_signatures), address, authority);
+        // Files are written last, so that the command can be repeated after a token has failed.
+        var authorityKey = authorityFile is null ? null : StoredKey.Generate(authorityToken ?? token);
+        using var authority = authorityKey is null ? null : new ClientKey(authorityKey.Open());
+        var key = MemberKey.Create(name, signatures, address, authority, token);
+        if (authorityKey is not null)
+            ClientKey.Save(authorityFile!, authorityKey).Dispose();
         key.Save(keyFile);
         ConfigurationFile.Replace(memberFile, GenesisFile.ToBytes(key.Member.Encode()));
 

@@ -13,36 +13,39 @@ internal sealed class MemberKey
     private const int FileVersion = 1;
     private const int MaxFileBytes = 16 * 1024;
 
-    private readonly byte[]? _shareSecret;
+    private readonly StoredKey _identity;
+    private readonly StoredKey? _share;
 
-    private MemberKey(Member member, byte[] identitySecret, byte[]? shareSecret)
+    private MemberKey(Member member, StoredKey identity, StoredKey? share)
     {
         Member = member;
-        IdentitySecret = identitySecret;
-        _shareSecret = shareSecret;
+        _identity = identity;
+        _share = share;
     }
 
     public Member Member { get; }
 
-    public byte[] IdentitySecret { get; }
+    public byte[] IdentitySecret => _identity.Secret;
 
-    public static MemberKey Create(string name, string signatures, ReplicaAddress address, ClientKey? authority)
+    public static MemberKey Create(string name, string signatures, ReplicaAddress address, ClientKey? authority, HsmToken? token)
     {
         var suite = SignatureSuites.Get(signatures);
-        var identity = RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize);
+        var identity = StoredKey.Generate(token);
+        if (token?.Generate() is { } inToken)
+            return new MemberKey(Member.Sign(name, signatures, address, identity, inToken.PublicKey, authority), identity, inToken);
         var share = suite.HasCommitments ? null : suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes);
         var member = Member.Sign(name, signatures, address, identity, share?.ShareKeys[0] ?? "", authority);
-        return new MemberKey(member, identity, share?.Secrets[0]);
+        return new MemberKey(member, identity, share is null ? null : (StoredKey)share.Secrets[0]);
     }
 
     public static MemberKey Load(string path)
     {
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var member = Member.Decode(fields.Object("member"));
-        var identity = fields.Secret("identitySecret", Ed25519Keys.SecretSize);
-        var share = member.ShareKey.Length > 0 ? fields.Secret("shareSecret", Ed25519Keys.SecretSize) : null;
+        var identity = StoredKey.Read(fields, "identitySecret", Pkcs11Hsm.Shared);
+        var share = member.ShareKey.Length > 0 ? StoredKey.Read(fields, "shareSecret", Pkcs11Hsm.Shared) : null;
         fields.NoOthers();
-        return Ed25519Keys.PublicKeyOf(identity) == member.IdentityKey
+        return identity.PublicKey == member.IdentityKey
             ? new MemberKey(member, identity, share)
             : throw fields.Problem("identitySecret", "the secret of a different key", "the secret of member.identityKey");
     }
@@ -53,22 +56,22 @@ internal sealed class MemberKey
         {
             ["version"] = FileVersion,
             ["member"] = Member.Encode(),
-            ["identitySecret"] = Convert.ToHexStringLower(IdentitySecret),
+            ["identitySecret"] = _identity.Encode(),
         };
-        if (_shareSecret is not null)
-            json["shareSecret"] = Convert.ToHexStringLower(_shareSecret);
+        if (_share is not null)
+            json["shareSecret"] = _share.Encode();
         ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(json));
     }
 
     /// <summary>Writes the key file of this owner's replica on a chain. For a threshold scheme, the ceremony has written it.</summary>
     public void SaveReplicaKey(string path, EpochTerms terms, Validator validator)
     {
-        if (_shareSecret is not null)
+        if (_share is not null)
         {
             if (!File.Exists(path))
             {
                 var suite = SignatureSuites.Get(terms.Signatures);
-                ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, IdentitySecret, _shareSecret));
+                ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share));
             }
         }
         else if (!File.Exists(path) && terms.Observers.Contains(validator))
@@ -82,7 +85,7 @@ internal sealed class MemberKey
                 $"{path} is missing: the chain's share keys come from no key ceremony that you have finished in this folder");
         }
 
-        if (!ReplicaKeyFile.Read(path, terms.ChainId, terms.Signatures).HasKeysOf(validator))
+        if (!ReplicaKeyFile.Read(path, terms.ChainId, terms.Signatures, Pkcs11Hsm.Shared).HasKeysOf(validator))
             throw new ConfigurationProblemException($"{path}: the file has other keys than {validator.Replica}, and is never overwritten");
     }
 
@@ -102,12 +105,12 @@ internal sealed class MemberKey
     /// <summary>Null unless the key file has this key's secrets.</summary>
     private (ChainId Chain, ReplicaId Replica)? SeatIn(string path)
     {
-        if (_shareSecret is null || !File.Exists(path))
+        if (_share is null || !File.Exists(path))
             return null;
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, ReplicaKeyFile.FileVersion);
         var chain = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size)));
-        return fields.Secret("identitySecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(IdentitySecret)
-            && fields.Secret("shareSecret", Ed25519Keys.SecretSize).AsSpan().SequenceEqual(_shareSecret)
+        return StoredKey.Read(fields, "identitySecret", Pkcs11Hsm.Shared).IsSameAs(_identity)
+            && StoredKey.Read(fields, "shareSecret", Pkcs11Hsm.Shared).IsSameAs(_share)
                 ? (chain, new ReplicaId(fields.Integer("replica", 0, EpochRules.MaxReplica)))
                 : null;
     }

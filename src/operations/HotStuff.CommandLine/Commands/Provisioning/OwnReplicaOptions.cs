@@ -50,7 +50,7 @@ internal sealed class OwnReplicaOptions
 
         var trusted = EpochChain.TrustedBy(genesis).Latest;
         var latest = next?.Configuration.Epoch > trusted.Epoch ? next.Configuration : trusted;
-        var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, latest.Signatures);
+        var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, latest.Signatures, Pkcs11Hsm.Shared);
         var validator = latest.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
             ?? throw ProblemException.Usage(
                 $"{keyFile} has the keys of no replica in {file}; a replica that joined or got new keys later needs its {_epoch.Name}");
@@ -72,7 +72,7 @@ internal sealed record OwnReplica(
     {
         if (AuthorityFile is null)
             return null;
-        var authority = ClientKey.Load(AuthorityFile);
+        var authority = ClientKey.Load(AuthorityFile, Pkcs11Hsm.Shared);
         if (Latest.Limits.Authorities?.Contains(authority.PublicKey.Span) == true)
             return authority;
         authority.Dispose();

@@ -109,6 +109,8 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"the replica's host is '{Deployment.Operator}', which is reserved for the operator's folder");
         if (arguments.GetValue(Machine) is { } name)
             EpochRules.RequireMachine(own.Latest.Limits, name);
+        if (own.Keys.IsInHsm && !arguments.GetValue(_signers))
+            throw ProblemException.Usage($"{_signers.Name} is missing; only a signer process can use keys in a PKCS#11 token");
         own.Genesis.Save(Path.Combine(desk, "genesis.json"));
         var machine = MachineOf(arguments, own.Genesis, own.Validator, own);
         return new Deployment(own.Genesis, [(machine, own.Keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
@@ -211,6 +213,8 @@ internal sealed class ProvisionCommand : HostCommand
         if (!own.Genesis.Moves.IsEmpty)
             Console.Out.WriteLine($"new addresses, which that does not cover: {string.Join(", ", own.Genesis.Moves.Entries)}");
         Console.Out.WriteLine($"open to the other members: the ports {address.Ports.Consensus} and {address.Ports.Client}");
+        if (own.Keys.IsInHsm)
+            Console.Out.WriteLine("the signer waits until it has the token's library and PIN: docs/deploy/hsm.md, \"Run the signer\"");
         if (own is { AuthorityFile: null, Genesis.Limits.Authorities: not null })
             Console.Out.WriteLine("no client has a grant: --authority was not given, so ask an authority for one");
     }

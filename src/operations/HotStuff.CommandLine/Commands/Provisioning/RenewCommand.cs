@@ -42,7 +42,9 @@ internal sealed class RenewCommand : HostCommand
         var desk = Path.Combine(folder, Deployment.Operator);
         var genesis = Genesis.Load(arguments.GetValue(_genesis) ?? Path.Combine(desk, "genesis.json"));
         using var issuer = KeyFile(_ca, "ca.key") is { } ca ? CertificateIssuer.Load(ca) : null;
-        using var authority = KeyFile(_authority, MemberCreateCommand.AuthorityFile) is { } file ? ClientKey.Load(file) : null;
+        using var authority = KeyFile(_authority, MemberCreateCommand.AuthorityFile) is { } file
+            ? ClientKey.Load(file, Pkcs11Hsm.Shared)
+            : null;
         var renewal = new Renewal(genesis.ChainId, issuer, authority, replaced, arguments.GetValue(_days));
         if (files.Count(one => !TryRenew(renewal, one)) is var left and > 0)
             throw new ProblemException($"{left} of {files.Count} files were not renewed");

@@ -1,0 +1,54 @@
+using System.Diagnostics;
+
+namespace HotStuff.Testing;
+
+/// <summary>SoftHSM's tokens in a test's directory. Only child processes can use them: the library reads the native environment.</summary>
+public sealed class SoftHsm(TemporaryDirectory directory)
+{
+    private static readonly string[] Prefixes = ["/usr", "/usr/local", "/opt/homebrew"];
+
+    /// <summary>The library's path; null unless it is installed with its tool.</summary>
+    public static string? Module { get; } = Prefixes
+        .Where(prefix => File.Exists($"{prefix}/bin/softhsm2-util"))
+        .Select(prefix => $"{prefix}/lib/softhsm/libsofthsm2.so")
+        .FirstOrDefault(File.Exists);
+
+    /// <summary>The directory with all tokens.</summary>
+    public string Tokens => directory.File("tokens");
+
+    private string Settings => directory.File("softhsm2.conf");
+
+    /// <summary>Creates a token and its PIN file.</summary>
+    public void CreateToken(string label, string pin)
+    {
+        Directory.CreateDirectory(Tokens);
+        File.WriteAllText(Settings, $"directories.tokendir = {Tokens}\n");
+        string[] options = ["--init-token", "--free", "--label", label, "--pin", pin, "--so-pin", "officer"];
+        Assert.Equal(0, SystemProgram.Run("env", [$"SOFTHSM2_CONF={Settings}", "softhsm2-util", .. options]));
+        WritePin(label, pin);
+    }
+
+    /// <summary>Changes only the PIN file.</summary>
+    public void WritePin(string label, string pin)
+    {
+        var file = directory.File($"{label}.pin");
+        File.WriteAllText(file, $"{pin}\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+
+    /// <summary>Runs <c>hotstuff</c> in the directory. Spaces separate the arguments.</summary>
+    public Task<ProcessResult> RunAsync(string line) => HotStuffProcess.RunAsync(Configure, Eventually.Deadline, line.Split(' '));
+
+    /// <summary>Starts <c>hotstuff</c> in the directory.</summary>
+    public TestProcess Start(string line) => HotStuffProcess.Start(Configure, line.Split(' '));
+
+    private void Configure(ProcessStartInfo info)
+    {
+        info.WorkingDirectory = directory.Path;
+        info.Environment["SOFTHSM2_CONF"] = Settings;
+        info.Environment["HOTSTUFF_PKCS11_MODULE"] = Module;
+        info.Environment["HOTSTUFF_PKCS11_PIN_FILE"] = directory.Path;
+        info.Environment.Remove("HOTSTUFF_PKCS11_STATE_DIR");
+    }
+}
