@@ -23,17 +23,24 @@ public sealed class Account : ReceivePersistentActor
         Recover<SnapshotOffer>(offer => _cents = ((Balance)offer.Snapshot).Cents);
         Recover<Deposited>(deposited => _cents += deposited.Cents);
         Command<GetBalance>(_ => Sender.Tell(_cents));
-        Command<Deposit>(deposit => Persist(new Deposited(deposit.Cents), deposited =>
-        {
-            Sender.Tell(_cents += deposited.Cents);
-            if (LastSequenceNr % 10 == 0)
-                SaveSnapshot(new Balance(_cents));
-        }));
+        Command<Deposit>(deposit => Book([deposit]));
+        Command<Deposit[]>(Book);
         Command<SaveSnapshotSuccess>(saved => DeleteSnapshots(new SnapshotSelectionCriteria(saved.Metadata.SequenceNr - 1)));
         Command<DeleteSnapshotsSuccess>(_ => { });
     }
 
     public override string PersistenceId { get; }
+
+    private void Book(Deposit[] deposits)
+    {
+        PersistAll(deposits.Select(deposit => new Deposited(deposit.Cents)), deposited => _cents += deposited.Cents);
+        DeferAsync(LastSequenceNr, before =>
+        {
+            Sender.Tell(_cents);
+            if (LastSequenceNr / 10 > before / 10)
+                SaveSnapshot(new Balance(_cents));
+        });
+    }
 }
 
 public sealed class DepositTagger : IWriteEventAdapter

@@ -7,9 +7,13 @@ using Sharding;
 var builder = WebApplication.CreateBuilder(args);
 var settings = builder.Configuration;
 var seedPort = settings.GetValue("seed-port", 9551);
+var (port, genesis, database) = (settings.GetValue("port", seedPort), settings["genesis"] ?? "local/genesis.json", Database.From(settings));
+if (settings["move"] is { } direction)
+    return await MoveCommand.RunAsync(direction, genesis, database, settings.GetValue<long?>("offset"));
+
 builder.Services.AddHealthChecks();
 builder.Services.AddAkka("bank", akka =>
-    akka.WithBank(settings["genesis"] ?? "local/genesis.json", settings.GetValue("port", seedPort), seedPort));
+    _ = database is null ? akka.WithBank(genesis, port, seedPort) : akka.WithBank(database, port, seedPort));
 
 var app = builder.Build();
 var timeout = TimeSpan.FromSeconds(30);
@@ -20,3 +24,4 @@ app.MapGet("/accounts/{id:maxlength(64)}", (string id, IRequiredActor<Account> a
 app.MapGet("/total", (IRequiredActor<Total> total) => total.ActorRef.Ask<long>(new GetBalance(), timeout));
 app.MapHealthChecks("/health");
 await app.RunAsync();
+return 0;

@@ -6,11 +6,17 @@ using Serializers = Akka.Serialization.Serialization;
 
 namespace HotStuff.Persistence;
 
+/// <summary>An event or snapshot as a serializer has written it.</summary>
+internal readonly record struct Serialized(int SerializerId, string Manifest, byte[] Bytes)
+{
+    public object Open(ActorSystem system) => system.Serialization.Deserialize(Bytes, SerializerId, Manifest);
+}
+
 /// <summary>Encodes events and snapshots with Akka's serializers: serializer id, manifest, bytes, adapter's manifest, padding.</summary>
 internal sealed class Payloads(ActorSystem system, string? serializerName = null)
 {
     // Lazy, so that an unknown name fails each write with the reason.
-    private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Create(system, serializerName));
+    private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Named(system, serializerName));
 
     /// <summary>Uses the plugin's setting <c>serializer</c>. Akka's default for it must not override a binding of all objects.</summary>
     public static Payloads Of(ActorSystem system, string pluginId, Config plugin) => new(
@@ -19,12 +25,8 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
 
     public WireWriter Write(object value, string? adapterManifest = null, int minBytes = 0)
     {
-        var payload = Serializers.WithTransport((ExtendedActorSystem)system, () =>
-        {
-            var serializer = SerializerFor(value);
-            return new WireWriter().Number((uint)serializer.Identifier).Text(Serializers.ManifestFor(serializer, value) ?? "")
-                .Bytes(serializer.ToBinary(value)).Text(adapterManifest ?? "");
-        });
+        var (serializer, manifest, bytes) = value is Serialized imported ? Convert(imported) : Serialize(value);
+        var payload = new WireWriter().Number((uint)serializer).Text(manifest).Bytes(bytes).Text(adapterManifest ?? "");
         return payload.Bytes(new byte[Math.Max(0, minBytes - payload.Length)]);
     }
 
@@ -45,7 +47,7 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
     }
 
     // Akka has no public lookup by name.
-    private static Serializer Create(ActorSystem system, string name)
+    public static Serializer Named(ActorSystem system, string name)
     {
         var (settings, setup) = (system.Settings.Config, system.Settings.Setup.Get<SerializationSetup>().GetOrElse(null!));
         if (setup?.CreateSerializers((ExtendedActorSystem)system).FirstOrDefault(one => one.Alias == name) is { } own)
@@ -56,6 +58,18 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
         object[] arguments = options.IsNullOrEmpty() ? [system] : [system, options];
         return (Serializer)Activator.CreateInstance(type, arguments)!;
     }
+
+    private Serialized Serialize(object value) => Serializers.WithTransport((ExtendedActorSystem)system, () =>
+    {
+        var serializer = SerializerFor(value);
+        return new Serialized(serializer.Identifier, Serializers.ManifestFor(serializer, value) ?? "", serializer.ToBinary(value));
+    });
+
+    // The plugin's serializer may encrypt, so an import must not bypass it.
+    private Serialized Convert(Serialized imported) =>
+        _named is not null && imported.Open(system) is var value && SerializerFor(value).Identifier != imported.SerializerId
+            ? Serialize(value)
+            : imported;
 
     // FindSerializerFor takes a name too, but caches its first result for a type. The name would be ignored after any other use of it.
     private Serializer SerializerFor(object value)

@@ -35,19 +35,22 @@ internal sealed class EventLog(Space space)
         var totals = ReadTotals();
         var offset = totals.Offset;
         foreach (var (sequence, tags, payload) in events)
-        {
-            var record = new EventRecord(++offset, context.Time?.UtcTicks ?? 0, writer, tags, payload);
-            var pointer = new WireWriter().Number(context.Height.Number).Text(id).Number(sequence).Tags(tags);
-            space.Put(EntryKind.Event, id, sequence, record.Write().Span);
-            space.Put(EntryKind.Offset, "", offset, pointer.Span);
-            foreach (var tag in tags)
-                space.Put(EntryKind.Tag, tag, offset, []);
-        }
-
+            Put(id, sequence, new EventRecord(++offset, context.Time?.UtcTicks ?? 0, writer, tags, payload), context.Height.Number);
         Save(totals with { Offset = offset });
         Save(id, head with { Highest = events[^1].Sequence, Digest = digest });
         return EventStatus.Ok;
     }
+
+    /// <summary>Stores an event with its index entries. The caller updates the id's head and the last offset.</summary>
+    public void Put(string id, long sequence, in EventRecord record, long height)
+    {
+        space.Put(EntryKind.Event, id, sequence, record.Write().Span);
+        space.Put(EntryKind.Offset, "", record.Offset, new WireWriter().Number(height).Text(id).Number(sequence).Tags(record.Tags).Span);
+        foreach (var tag in record.Tags)
+            space.Put(EntryKind.Tag, tag, record.Offset, []);
+    }
+
+    public void SetLastOffset(long offset) => Save(ReadTotals() with { Offset = offset });
 
     /// <summary>Adds an id to the index of ids, unless it is there.</summary>
     public void Register(string id, long height)

@@ -61,6 +61,12 @@ internal enum EventOperation
 
     /// <summary>Removes the named upload, unless a snapshot owns it. Needs typed format 3.</summary>
     Discard,
+
+    /// <summary>The last offset of the space, and a blob of <see cref="ImportedEvent"/> records. Needs typed format 3.</summary>
+    Import = 120,
+
+    /// <summary>The highest sequence number of an imported id whose last events were deleted. Needs typed format 3.</summary>
+    ImportHighest,
 }
 
 /// <summary>The first field of a response. A failure has no other fields.</summary>
@@ -126,6 +132,24 @@ internal readonly record struct EventRecord(long Offset, long Ticks, string Writ
     public static EventRecord Read(WireReader from) => new(from.Number(), from.Number(), from.Text(), from.Tags(), from.Bytes());
 
     public WireWriter Write() => new WireWriter().Number(Offset).Number(Ticks).Text(Writer).Tags(Tags).Bytes(Payload.Span);
+}
+
+/// <summary>An event from another journal.</summary>
+internal readonly record struct ImportedEvent(string Id, long Sequence, long Ticks, string[] Tags, ReadOnlyMemory<byte> Payload)
+{
+    // Each event may bring a new id, with its head and its entry in the index of ids.
+    private const int IdEntries = 2;
+
+    /// <summary>Its share of <see cref="EventLimits.EntriesPerWrite"/>.</summary>
+    public int Entries => 1 + Tags.Length + IdEntries;
+
+    public static int MinPayloadBytes(string space, string id, string[] tags) =>
+        EventLimits.MinPayloadBytes(space, id, writer: "", tags.Length + IdEntries);
+
+    public static ImportedEvent Read(WireReader from) =>
+        new(from.Text(), from.Number(long.MaxValue - 1), from.Number(), from.Tags(), from.Bytes());
+
+    public WireWriter Write() => new WireWriter().Text(Id).Number(Sequence).Number(Ticks).Tags(Tags).Bytes(Payload.Span);
 }
 
 /// <summary>An actor's snapshot. Its bytes stay in the parts of its upload.</summary>

@@ -119,6 +119,10 @@ public sealed class EventStore : StoredStateMachine
             case EventOperation.DeleteSnapshot when (from.Number(), from.Text()) is var (sequence, upload) && from.IsComplete:
                 new ActorSnapshots(space, name).Delete(sequence, upload);
                 return EventStatus.Ok;
+            case EventOperation.Import when HasFormat3(context):
+                return new EventImport(space).Append(from, context.Height.Number);
+            case EventOperation.ImportHighest when HasFormat3(context) && from.Number(long.MaxValue - 1) is var highest && from.IsComplete:
+                return new EventImport(space).RaiseHighest(name, highest, context.Height.Number);
             case EventOperation.Acquire or EventOperation.Renew or EventOperation.Release:
                 return new Leases(space).Change(operation, name, from, response, remembers: HasFormat3(context));
             default:

@@ -16,6 +16,7 @@ internal enum EntryKind
     Part,     // upload, byte position: bytes
     Pending,  // serial number: height, upload
     Lease,    // name: LeaseState, digests of the last holders that released it
+    Import,   // last imported offset, digest of the last batch
 }
 
 /// <summary>The entries of one application. A key consists of the space, a kind, a name and a number.</summary>

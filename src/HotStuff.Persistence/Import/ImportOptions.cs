@@ -1,0 +1,43 @@
+using Akka.Persistence.Query;
+
+namespace HotStuff.Persistence;
+
+/// <summary>Names the plugins from which <see cref="HotStuffImport"/> copies. The actor system must have their settings.</summary>
+public sealed class ImportOptions
+{
+    /// <summary>The plugin id of the old journal, such as <c>akka.persistence.journal.sql</c>.</summary>
+    public required string Journal { get; init; }
+
+    /// <summary>The plugin id of the old snapshot store; null if the application has none.</summary>
+    public required string? SnapshotStore { get; init; }
+
+    /// <summary>
+    /// The plugin id of the old read journal, which must have <c>CurrentAllEvents</c>. With null, the events are copied id by id, without
+    /// their tags.
+    /// </summary>
+    public required string? ReadJournal { get; init; }
+
+    /// <summary>
+    /// Persistence ids in addition to those that the read journal lists. Most read journals omit an id whose events are all deleted, or
+    /// that has only snapshots, and Akka has no other way to find it. Duplicates and unused ids do no harm.
+    /// </summary>
+    public required IEnumerable<string> PersistenceIds { get; init; }
+
+    /// <summary>The positions to translate.</summary>
+    public IReadOnlyList<ProjectionOffset> Offsets { get; init; } = [];
+
+    /// <summary>Called at the start and end of each step, and about once a second in between. Calls do not overlap.</summary>
+    public Action<ImportProgress>? Progress { get; init; }
+}
+
+/// <summary>The position of a projection.</summary>
+/// <param name="tag">The tag of its query; null for <c>AllEvents</c>.</param>
+/// <param name="offset">The offset that it passes to the query to continue.</param>
+public sealed class ProjectionOffset(string? tag, Offset offset)
+{
+    /// <summary>The tag of its query; null for <c>AllEvents</c>.</summary>
+    public string? Tag { get; } = tag;
+
+    /// <summary>The offset that it passes to the query to continue.</summary>
+    public Offset Offset { get; } = offset ?? throw new ArgumentNullException(nameof(offset));
+}

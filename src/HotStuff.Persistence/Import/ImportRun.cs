@@ -1,0 +1,114 @@
+using Akka.Actor;
+using Akka.Persistence.Query;
+
+namespace HotStuff.Persistence;
+
+/// <summary>
+/// The steps of an import. The chain always holds a prefix of the source, so a run needs no record of earlier ones, and never overwrites.
+/// </summary>
+internal sealed class ImportRun(ActorSystem application, ActorSystem raw, ImportOptions options, CancellationToken cancellation)
+{
+    private const int IdsInFlight = 16;
+
+    private readonly PluginReader _source = new(raw, options.Journal, options.SnapshotStore, options.ReadJournal, cancellation);
+    private readonly PluginReader _chain =
+        new(raw, ImportWriter.Journal, ImportWriter.SnapshotStore, HotStuffReadJournal.Identifier, cancellation);
+
+    private readonly ImportWriter _writer = new(application, cancellation);
+    private readonly ImportComparison _comparison = new(application);
+
+    // Sorted, because without a read journal the ids decide the order of the events, which each run must repeat.
+    private readonly SortedSet<string> _ids = new(options.PersistenceIds, StringComparer.Ordinal);
+
+    public async Task<ImportResult> RunAsync()
+    {
+        await _source.StartAsync();
+        await foreach (var id in _source.IdsAsync())
+            _ids.Add(id);
+        if (_ids.Count == 0 && !await SourceEventsAsync().AnyAsync(cancellation))
+            throw new InvalidDataException($"{options.Journal} has no events, and no persistence ids were given; check its settings");
+        var events = await CopyEventsAsync();
+
+        // Adds ids that only the query of events has shown, and ids that are not from the source, for the comparison to find.
+        await foreach (var id in _chain.IdsAsync())
+            _ids.Add(id);
+        await ForEachIdAsync("copying snapshots and highest numbers", CopyAsync);
+
+        var step = new ImportStep(options.Progress, "comparing events", events);
+        await _comparison.RequireSameAsync("events", SourceEventsAsync(), _chain.AllAsync(), step);
+        var snapshots = 0L;
+        await ForEachIdAsync("comparing recoveries", async id => Interlocked.Add(ref snapshots, await CompareAsync(id)));
+        var offsets = new List<ProjectionOffset>();
+        foreach (var position in options.Offsets)
+            offsets.Add(await TranslateAsync(position, events));
+        return new ImportResult(await _chain.IdsAsync().LongCountAsync(cancellation), events, snapshots, offsets);
+    }
+
+    private static InvalidDataException Conflict() =>
+        new("an application has written to one of the two sides, or another import is running; stop it, and import into an empty space");
+
+    private IAsyncEnumerable<StoredItem> SourceEventsAsync() =>
+        options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : _source.AllAsync();
+
+    private async Task<long> CopyEventsAsync()
+    {
+        // The last command of a killed import may still run after this one has read the end.
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var (step, end) = (new ImportStep(options.Progress, "copying events"), await _writer.EndAsync());
+            var missing = _comparison.MissingAsync("events", ImportWriter.CheckOrderAsync(SourceEventsAsync()), _chain.AllAsync(), step);
+            if (await _writer.TryAppendAsync(missing, end, step))
+                return step.Finish();
+        }
+
+        throw Conflict();
+    }
+
+    private async Task CopyAsync(string id)
+    {
+        var highest = await _source.HighestAsync(id);
+        if (highest > await _chain.HighestAsync(id) && !await _writer.TryRaiseHighestAsync(id, highest))
+            throw Conflict();
+        await foreach (var snapshot in _comparison.MissingAsync("snapshots", _source.SnapshotsAsync(id), _chain.SnapshotsAsync(id)))
+            await _writer.SaveAsync(snapshot);
+    }
+
+    /// <summary>Finds events that the source's query has skipped. Returns the number of snapshots.</summary>
+    private async Task<long> CompareAsync(string id)
+    {
+        await _comparison.RequireSameAsync("recoveries", Replay(_source), Replay(_chain));
+        if ((await _source.HighestAsync(id), await _chain.HighestAsync(id)) is var (expected, actual) && expected != actual)
+            throw ImportComparison.Difference($"highest sequence numbers of \"{id}\"", $"{expected}", $"{actual}");
+        return await _comparison.RequireSameAsync("snapshots", _source.SnapshotsAsync(id), _chain.SnapshotsAsync(id));
+
+        // Not every journal reports timestamps in a recovery.
+        IAsyncEnumerable<StoredItem> Replay(PluginReader side) => side.ReplayAsync(id).Select(one => one with { Ticks = 0 });
+    }
+
+    // Only the source can interpret its offsets: they may count per tag, or name a deleted event. So ask it for the next event.
+    private async Task<ProjectionOffset> TranslateAsync(ProjectionOffset old, long end)
+    {
+        var next = await _source.QueryAsync(old.Tag, old.Offset).FirstOrDefaultAsync(cancellation);
+        var offset = Offset.Sequence(next is null ? end : await _chain.OffsetOfAsync(next) - 1);
+        var subject = old.Tag is null ? $"events after offset {old.Offset}" : $"events tagged \"{old.Tag}\" after offset {old.Offset}";
+        var step = new ImportStep(options.Progress, $"comparing {subject}");
+        await _comparison.RequireSameAsync(subject, Query(_source, old.Offset), Query(_chain, offset), step);
+        return new ProjectionOffset(old.Tag, offset);
+
+        // Some journals report only the tag that was asked for.
+        IAsyncEnumerable<StoredItem> Query(PluginReader side, Offset after) =>
+            side.QueryAsync(old.Tag, after).Select(one => one with { Tags = [] });
+    }
+
+    private async Task ForEachIdAsync(string name, Func<string, Task> action)
+    {
+        var step = new ImportStep(options.Progress, name, _ids.Count);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = IdsInFlight, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(_ids, parallel, async (id, _) =>
+        {
+            await action(id);
+            step.Add();
+        });
+        step.Finish();
+    }
+}

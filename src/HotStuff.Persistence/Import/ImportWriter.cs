@@ -1,0 +1,124 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence;
+
+namespace HotStuff.Persistence;
+
+/// <summary>Writes imported data to the chain.</summary>
+internal sealed class ImportWriter(ActorSystem system, CancellationToken cancellation)
+{
+    public const string Journal = "akka.persistence.journal.hotstuff";
+    public const string SnapshotStore = "akka.persistence.snapshot-store.hotstuff";
+
+    // Batches are sent one after another, to keep the order. Larger ones would delay the chain's other clients.
+    private const int BatchBytes = 256 * 1024;
+
+    private readonly StoreClient _store = StoreClient.Of(system, Settings(system));
+    private readonly Payloads _payloads = Payloads.Of(system, Journal, Settings(system));
+
+    /// <summary>The replicas check this too, but do not name the event.</summary>
+    public static async IAsyncEnumerable<StoredItem> CheckOrderAsync(IAsyncEnumerable<StoredItem> events)
+    {
+        var highest = new Dictionary<string, long>();
+        await foreach (var one in events)
+        {
+            if (highest.GetValueOrDefault(one.Id) is var previous && one.Sequence <= previous)
+                throw new InvalidDataException($"the source has event {one} after number {previous}; the numbers of an id must increase");
+            highest[one.Id] = one.Sequence;
+            yield return one;
+        }
+    }
+
+    public async Task<long> EndAsync() => (await new IndexReader(_store, EventIndex.All, "").EndAsync(cancellation)).Position;
+
+    /// <summary>Returns false if somebody else has written to the space.</summary>
+    public async Task<bool> TryAppendAsync(IAsyncEnumerable<StoredItem> events, long offset, ImportStep step)
+    {
+        await foreach (var (batch, count) in BatchesAsync(events))
+        {
+            var command = _store.Request(EventOperation.Import, "").Number(offset);
+            if (!await TrySubmitAsync(timeout => _store.SubmitAsync(command, batch.Memory, isKept: false, timeout)))
+                return false;
+            offset += count;
+            step.Add(count);
+        }
+
+        return true;
+    }
+
+    public Task<bool> TryRaiseHighestAsync(string id, long highest) => StoreClient.IsValidId(id)
+        ? TrySubmitAsync(timeout => _store.SubmitAsync(_store.Request(EventOperation.ImportHighest, id).Number(highest), timeout))
+        : throw new InvalidDataException($"the persistence id \"{id}\" is not valid text of at most {EventLimits.NameBytes} bytes");
+
+    public async Task SaveAsync(StoredItem snapshot)
+    {
+        var save = new SaveSnapshot(new(snapshot.Id, snapshot.Sequence, new DateTime(snapshot.Ticks, DateTimeKind.Utc)), snapshot.Value);
+        var store = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(SnapshotStore);
+        if (await store.Ask(save, PluginReader.Timeout, cancellation) is SaveSnapshotFailure { Cause: var cause })
+            throw new InvalidDataException($"snapshot {snapshot} could not be stored: {cause.Message}", cause);
+    }
+
+    private static Config Settings(ActorSystem system) => system.Settings.Config.GetConfig(Journal);
+
+    private async IAsyncEnumerable<(WireWriter Batch, int Count)> BatchesAsync(IAsyncEnumerable<StoredItem> events)
+    {
+        var (batch, count, entries) = (new WireWriter(), 0, 0);
+        await foreach (var one in events)
+        {
+            var (bytes, added) = Encode(one);
+            if (count > 0 && (batch.Length + bytes.Length > BatchBytes || entries + added > EventLimits.EntriesPerWrite))
+            {
+                yield return (batch, count);
+                (batch, count, entries) = (new WireWriter(), 0, 0);
+            }
+
+            batch.Raw(bytes.Span);
+            (count, entries) = (count + 1, entries + added);
+        }
+
+        if (count > 0)
+            yield return (batch, count);
+    }
+
+    private (WireWriter Bytes, int Entries) Encode(StoredItem one)
+    {
+        try
+        {
+            var id = StoreClient.Checked(one.Id, "the persistence id");
+            var tags = Array.ConvertAll(one.Tags, tag => StoreClient.Checked(tag, "a tag"));
+            StoreClient.RequireAtMost(EventLimits.TagsPerEvent, tags.Length, "the event", "tags");
+            var payload = _payloads.Write(one.Value, one.Manifest, ImportedEvent.MinPayloadBytes(_store.Space, id, tags));
+            var imported = new ImportedEvent(id, one.Sequence, one.Ticks, tags, payload.Memory);
+            var bytes = imported.Write();
+            StoreClient.RequireAtMost(EventLimits.WriteBytes, bytes.Length, "the event");
+            return (bytes, imported.Entries);
+        }
+        catch (Exception rejection)
+        {
+            throw new InvalidDataException($"event {one} cannot be stored: {rejection.Message}", rejection);
+        }
+    }
+
+    private async Task<bool> TrySubmitAsync(Func<CancellationToken, Task> submit)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(PluginReader.Timeout);
+        try
+        {
+            await submit(timeout.Token);
+            return true;
+        }
+        catch (StoreException rejection) when (rejection.Status == EventStatus.Conflict)
+        {
+            return false;
+        }
+        catch (StoreException rejection) when (rejection.Status == EventStatus.Malformed)
+        {
+            throw new InvalidOperationException("an import needs typed format 3: run hotstuff epoch draft --typed-format 3", rejection);
+        }
+        catch (OperationCanceledException silence) when (!cancellation.IsCancellationRequested)
+        {
+            throw new TimeoutException($"the chain has not responded for {PluginReader.Timeout}; run the import again later", silence);
+        }
+    }
+}
