@@ -9,6 +9,8 @@ if (args is ["checkpoints", "whole" or "pages", "load" or "bids", _])
     return CheckpointCost.Run(args[1..]);
 if (args is ["typed"])
     return TypedCost.Run();
+if (args is ["quota", "memory" or "disk"])
+    return await QuotaCost.RunAsync(args[1]);
 if (args is ["audit", var commands])
     return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["history", var directory, var blocks])

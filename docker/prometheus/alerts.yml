@@ -185,3 +185,11 @@ groups:
         annotations:
           summary: A grant of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
           manual: docs/deploy/production.md#renew-certificates-and-grants
+
+      - alert: HotStuffStorageQuota
+        expr: max by (job, member) (hotstuff_storage_used_bytes / ignoring (member) group_left hotstuff_storage_quota_bytes) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.member }} uses {{ $value | humanizePercentage }} of its storage quota.
+          manual: docs/operate/storage-quota.md#when-a-member-reaches-its-quota

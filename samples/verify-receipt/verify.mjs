@@ -36,6 +36,7 @@ function chainIdOf(genesis) {
     ...(genesis.commitments ?? []).map(commitment => field(hex(commitment))),
     ...genesis.checkpoints === undefined ? [] : [field(Buffer.from(genesis.checkpoints))],
     ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))],
+    ...genesis.limits.storageQuota === undefined ? [] : [field(Buffer.from(`q${genesis.limits.storageQuota}`))],
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
     ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))],
     ...genesis.stateMachine === undefined ? [] : [field(Buffer.from(`m:${genesis.stateMachine}`))]);

@@ -57,6 +57,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
             Height = new Height(Height),
             Time = _time,
             Version = Version,
+            StorageQuota = limits.StorageQuota,
             TypedFormat = TypedFormat,
         };
     }

@@ -41,7 +41,7 @@ public sealed record ProtocolLimits
 
     /// <summary>
     /// The bytes that each member may store in a typed state machine, the key-value store or the event store, 64 KiB to 1 PiB; null for no
-    /// limit. Without <see cref="Authorities"/>, all clients share one quota.
+    /// limit. Without <see cref="Authorities"/>, all clients share one quota. Requires <see cref="TypedFormat"/> 3.
     /// </summary>
     public long? StorageQuota { get; init; }
 

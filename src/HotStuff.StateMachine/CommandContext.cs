@@ -48,6 +48,9 @@ public readonly record struct CommandContext
     /// <summary>See <see cref="ChainFormat.BeginsVersionsInSteps"/>. False for a chain in memory, where no host adds the blocks.</summary>
     internal bool BeginsVersionsInSteps { get; init; }
 
+    /// <summary>The epoch's <see cref="ProtocolLimits.StorageQuota"/>.</summary>
+    internal long? StorageQuota { get; init; }
+
     /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
     /// <remarks>The bytes derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)

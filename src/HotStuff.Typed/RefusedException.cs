@@ -3,7 +3,7 @@ namespace HotStuff.Typed;
 /// <summary>Why the state machine did not execute a request.</summary>
 public enum RefusalKind
 {
-    /// <summary>The rules called <c>Refuse</c>.</summary>
+    /// <summary>The rules called <c>Refuse</c>, or the command broke a unique index or the storage quota.</summary>
     Refused,
 
     /// <summary>The current version of the rules lacks the request's type, one of its members, or one of its enum values.</summary>
@@ -22,6 +22,9 @@ public enum RefusalKind
 /// <summary>A request was definitely not executed, and changed nothing.</summary>
 public sealed class RefusedException : HotStuffException
 {
+    /// <summary>The <see cref="Code"/> of a command that would take its member above the chain's storage quota.</summary>
+    public const string StorageQuotaExceeded = StorageLedger.RefusalCode;
+
     internal RefusedException(RefusalKind kind, string code, string message, Exception? cause = null)
         : base(message, cause) => (Kind, Code) = (kind, code);
 

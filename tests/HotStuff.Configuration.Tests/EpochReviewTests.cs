@@ -201,6 +201,7 @@ public sealed class EpochReviewTests
         ImmutableArray<Validator> { IsEmpty: true } => [(path, ImmutableArray.Create(Strangers[0] with { Replica = new ReplicaId(9) }))],
         ImmutableArray<Validator> all => Variants(all[^1], path).Select(one => (one.Path, (object)all.SetItem(all.Length - 1, (Validator)one.Value))),
         ProtocolLimits or ReplicaAddress or ReplicaPorts or ReplicaId or Epoch => Variants(value, path),
+        null when type == typeof(long?) => [(path, 1L)],
         null when type == typeof(int?) => [(path, 1)],
         null when type == typeof(ClientAuthorities) => [(path, new ClientAuthorities([Alpha]))],
         null when type == typeof(string) => [(path, "a")],

@@ -25,7 +25,7 @@ public sealed class DeletedKeysTests : IDisposable
         _database = new WatchedDisk(new RocksDisk(_directory.Path, cacheBytes: 8 << 20)) { Reads = _ => _moves++ }.Open("live");
         _entries = new OverlayEntries(_database, _ => { });
         var store = ((IStoredMachine)_machine).Store;
-        store.Entries = _entries;
+        store.Stored = _entries;
         _state = new CommandStore(store);
     }
 

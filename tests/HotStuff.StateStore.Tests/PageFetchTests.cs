@@ -161,7 +161,7 @@ public sealed class PageFetchTests : IDisposable
     private static byte[] Put(int key, int bytes) => KeyValueCommand.Put(BitConverter.GetBytes(key), new byte[bytes]);
 
     /// <summary>Returns the bytes that the peer has sent. The peer answers the last request first.</summary>
-    private static long Fetch(StateReplica replica, StateReplica peer)
+    internal static long Fetch(StateReplica replica, StateReplica peer)
     {
         using var fetch = replica.BeginFetch(peer);
         var sent = 0L;

@@ -24,6 +24,8 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
     /// <summary>The blocks that the last start executed again.</summary>
     public long Replayed { get; private set; }
 
+    public Func<IStateMachine, ReplicatedState>? NewState { get; init; }
+
     public bool HasPeers { get; init; } = true;
 
     public long BatchCommands { get; init; } = 200;
@@ -45,7 +47,8 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
     public void Start(bool isOnDisk, IStateMachine? machine = null)
     {
         Dispose();
-        State = new ReplicatedState(machine ?? new KeyValueStore(), limits);
+        machine ??= new KeyValueStore();
+        State = NewState?.Invoke(machine) ?? new ReplicatedState(machine, limits);
         _stored = new StoredState(new(State, Chains.Chain, Store, Disk, isOnDisk)
         {
             Runtime = new InlineRuntime(),

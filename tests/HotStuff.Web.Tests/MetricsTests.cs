@@ -9,6 +9,17 @@ namespace HotStuff.Web.Tests;
 public sealed partial class MetricsTests
 {
     [Fact]
+    public async Task The_storage_quota_and_its_use_are_exported()
+    {
+        await using var server = await ServerUnderTest.StartAsync();
+
+        var served = await server.Client.GetStringAsync("/metrics");
+
+        Assert.Matches("hotstuff_storage_used_bytes{[^}]*member=\"all\"[^}]*} 81000", served);
+        Assert.Matches("hotstuff_storage_quota_bytes{[^}]*} 100000", served);
+    }
+
+    [Fact]
     public async Task Documentation_and_metrics_are_of_the_same_names_and_types()
     {
         await using var server = await ServerUnderTest.StartAsync();

@@ -36,6 +36,19 @@ public sealed class PutStatusTests
     }
 
     [Fact]
+    public async Task A_write_beyond_the_storage_quota_gets_507()
+    {
+        await using var chain = new Client.InMemoryClient(new KeyValueStore(), new() { StorageQuota = 65_536 });
+        await chain.SubmitAsync(KeyValueCommand.Put("b"u8, new byte[65_450]));
+        await using var server = await ServerUnderTest.StartAsync(chain);
+
+        using var put = await server.SendAsync(HttpMethod.Put, "/kv/a", [99]);
+
+        Assert.Equal(HttpStatusCode.InsufficientStorage, put.StatusCode);
+        Assert.Contains("StorageQuotaExceeded", await put.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_key_that_keeps_changing_is_written_and_the_status_is_marked_as_uncertain()
     {
         await using var chain = new Contended(step => KeyValueCommand.Put("a"u8, [(byte)step]));

@@ -44,6 +44,7 @@ internal static class SampleNode
             },
             new Holdings(3, 5, 512, 6, 0))
         {
+            Storage = new(100_000, [new("all", 81_000)]),
             Protocol = new ProtocolStatus(
                 new View(12),
                 new ReplicaId(3),

@@ -432,3 +432,16 @@ tests:
         eval_time: 2h
         exp_samples:
           - { labels: '{alertname="HotStuffBackupOld"}', value: 1 }
+
+  - name: one member approaches its storage quota
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_storage_quota_bytes{job="hotstuff", instance="a", replica="r0"}', values: '100e6x20' }
+      - { series: 'hotstuff_storage_used_bytes{job="hotstuff", instance="a", replica="r0", member="alpha"}', values: '70e6+1e6x20' }
+      - { series: 'hotstuff_storage_used_bytes{job="hotstuff", instance="a", replica="r0", member="beta"}', values: '70e6x20' }
+    promql_expr_test:
+      - { expr: 'count by (alertname, member) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: 'count by (alertname, member) (ALERTS{alertstate="firing"})'
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="HotStuffStorageQuota", member="alpha"}', value: 1 }

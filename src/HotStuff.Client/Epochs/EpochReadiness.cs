@@ -74,8 +74,6 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         var isBeforeFormat5 = report?.Version is ['0', '.', '1' or '2' or '3', '.', ..];
         if (isBeforeFormat5 && next.Limits.TypedFormat >= 3 && Current.Limits.TypedFormat < 3)
             return "typed format 3";
-        if (isBeforeFormat5 && next.Limits.StorageQuota is not null && Current.Limits.StorageQuota is null)
-            return "storage quotas";
         if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
             return "salvages that end the clients' sessions";
         // The same builds that report the version of their rules support observers.

@@ -111,6 +111,9 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>The protocol's status; null during start-up.</summary>
     public ProtocolStatus? Protocol { get; init; }
 
+    /// <summary>Null unless a storage quota is in force.</summary>
+    internal StateMachine.StorageUsage? Storage { get; init; }
+
     /// <summary>How long commands have waited without a commit; null while view changes could explain the wait.</summary>
     internal TimeSpan? Stalled { get; init; }
 

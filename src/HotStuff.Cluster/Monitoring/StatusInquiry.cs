@@ -38,6 +38,8 @@ public sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool 
     /// <summary>The state digest, if requested.</summary>
     public Digest? Digest { get; init; }
 
+    internal StateMachine.StorageUsage? Storage { get; init; }
+
     internal StatusInquiry About(Replica replica, PeersSnapshot peers) => this with
     {
         Replica = replica.Status,

@@ -55,7 +55,12 @@ internal sealed class StatusReporter(
 
     private NodeReport ReportOf(StatusInquiry inquiry)
     {
-        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica, Peers = StatesOf(inquiry.Peers) };
+        var report = new NodeReport(Describe(inquiry), inquiry.Holdings)
+        {
+            Protocol = inquiry.Replica,
+            Peers = StatesOf(inquiry.Peers),
+            Storage = inquiry.Storage,
+        };
         var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
         return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
     }

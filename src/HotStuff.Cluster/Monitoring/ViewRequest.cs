@@ -14,6 +14,7 @@ internal enum InspectedView
     Changes,
     Block,
     Refusals,
+    Storage,
 }
 
 /// <summary>Asks for one page of a view.</summary>
@@ -39,6 +40,7 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
             InspectedView.Rows => state.Machine.Rows(Rows!, paging),
             InspectedView.Timers => state.Machine.Timers(paging),
             InspectedView.Changes => state.Changes(paging),
+            InspectedView.Storage => state.Storage(),
             InspectedView.Refusals => state.Refusals(Caller, paging),
             _ => state.Commands(store.FindCommitted(new Height(BlockHeight)) ?? throw NoBlock(store), paging),
         };

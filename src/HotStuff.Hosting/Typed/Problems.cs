@@ -26,7 +26,8 @@ internal static class Problems
             RefusedException refusal => CommandProblems.Of(
                 refusal.Kind switch
                 {
-                    RefusalKind.Refused => Enum.TryParse<TCode>(refusal.Code, out var code) ? status(code) : 409,
+                    RefusalKind.Refused when Enum.TryParse<TCode>(refusal.Code, out var code) => status(code),
+                    RefusalKind.Refused => refusal.Code == RefusedException.StorageQuotaExceeded ? 507 : 409,
                     RefusalKind.NotUnderstood => 400,
                     RefusalKind.RequestReused => 422,
                     RefusalKind.TooLate => 503,

@@ -12,7 +12,11 @@ internal sealed class EntryDifference : IEntries
     private readonly IEntries _entries;
     private EntryTable _before = new();
 
-    public EntryDifference(EntryStore store) => (_store, _entries, store.Entries) = (store, store.Entries, this);
+    public EntryDifference(EntryStore store)
+    {
+        store.SaveLedger();
+        (_store, _entries, store.Stored) = (store, store.Stored, this);
+    }
 
     public long Count => _entries.Count;
 
@@ -24,13 +28,15 @@ internal sealed class EntryDifference : IEntries
     {
         var (shown, all) = (new List<string>(), new ArrayBufferWriter<byte>());
         using var before = _before.OpenCursor();
-        for (before.Seek([]); before.IsValid; before.Next())
+        // Skips the ledger, which is not written by each command. The trailers show who has paid.
+        for (before.Seek([0]); before.IsValid; before.Next())
         {
             var exists = _entries.TryGet(before.Key, out var value);
             if (exists ? !before.IsRemoval && value.SequenceEqual(before.Value) : before.IsRemoval)
                 continue;
             KeyValueFormat.Instance.WriteEntry(before.Key, value, all);
             all.Write([exists ? (byte)1 : (byte)0]);
+            _store.Entries.TryGet(before.Key, out value);
             if (shown.Count < MaxShown && (showsOwn || before.Key[0] != 0) && Show(before.Key, exists, value, showsOwn) is { } entry)
                 shown.Add(entry);
         }
@@ -40,7 +46,11 @@ internal sealed class EntryDifference : IEntries
     }
 
     /// <summary>Restores the store's original, unwrapped entries.</summary>
-    public void Detach() => _store.Entries = _entries;
+    public void Detach()
+    {
+        _store.SaveLedger();
+        _store.Stored = _entries;
+    }
 
     public IEntryCursor OpenCursor() => _entries.OpenCursor();
 

@@ -77,6 +77,7 @@ internal enum EventStatus
     Ok = 64,
     Conflict,
     Missing,
+    QuotaExceeded = 80,
 }
 
 /// <summary>A sequence that readers page through. The values are part of the stored keys.</summary>

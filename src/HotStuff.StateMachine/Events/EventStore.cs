@@ -54,13 +54,36 @@ public sealed class EventStore : StoredStateMachine
         var (space, name) = (new Space((CommandStore)State, spaceName), request.Text());
         // Only short reads may be ordered, because every replica executes them and keeps their results.
         var status = block is { } context && operation >= EventOperation.Page
-            ? Write(operation, space, name, request, response, context)
+            ? WriteWithinQuota(operation, space, name, request, response, context)
             : Read(operation, space, name, request, response);
         WasRepeated = space.WasRepeated;
         result.Write([(byte)status]);
         if (status == EventStatus.Ok)
             result.Write(response.Span);
     }
+
+    private EventStatus WriteWithinQuota(
+        EventOperation operation, Space space, string name, WireReader from, WireWriter response, in CommandContext context)
+    {
+        ((IStoredMachine)this).Store.ChargeCaller(context);
+        var allowance = AllowanceOf(operation, space, name);
+        var status = Write(operation, space, name, from, response, context);
+        if (((CommandStore)State).FitsQuota(allowance))
+            return status;
+        State.Undo();
+        if (space.DiscardedUpload is { } upload)
+            new Uploads(space).Discard(upload);
+        return EventStatus.QuotaExceeded;
+    }
+
+    private static Allowance AllowanceOf(EventOperation operation, Space space, string name) => operation switch
+    {
+        // These lengthen only counters.
+        EventOperation.Delete or EventOperation.Renew => Allowance.Unlimited,
+        // An application needs its leases to start the actors that delete events.
+        EventOperation.Acquire or EventOperation.Release when space.Has(EntryKind.Lease, name) => Allowance.Reserve,
+        _ => Allowance.Quota,
+    };
 
     private static EventStatus Read(EventOperation operation, Space space, string name, WireReader from, WireWriter response)
     {

@@ -27,6 +27,9 @@ internal sealed class Space(CommandStore state, string space)
     /// <summary>Whether the request has turned out to be a retry of a write that is stored already.</summary>
     public bool WasRepeated { get; private set; }
 
+    /// <summary>The upload that the request has used up or found abandoned. It stays removed if the request is refused.</summary>
+    public string? DiscardedUpload { get; set; }
+
     /// <summary>The response to such a retry, which is that of the first attempt.</summary>
     public EventStatus Repeat()
     {

@@ -21,7 +21,7 @@ internal sealed class Uploads(Space space)
     {
         // Each part removes at most one abandoned upload, which is enough to keep them from piling up.
         if (space.Scan(EntryKind.Pending, "").FirstOrDefault().Value is { } oldest && height - oldest.Number() > AbandonedAfterBlocks)
-            Remove(oldest.Text());
+            Remove(space.DiscardedUpload = oldest.Text());
         if (space.Has(EntryKind.Part, name, position))
             return space.Repeat();
         var (pending, bytes, parts) = Find(name);
@@ -45,7 +45,7 @@ internal sealed class Uploads(Space space)
     public ReadOnlyMemory<byte> Take(Blob blob)
     {
         var joined = space.Scan(EntryKind.Part, blob.Upload).Aggregate(new WireWriter(), (all, part) => all.Raw(part.Value.Rest.Span));
-        Remove(blob.Upload);
+        Remove(space.DiscardedUpload = blob.Upload);
         return joined.Raw(blob.Tail.Span).Memory;
     }
 

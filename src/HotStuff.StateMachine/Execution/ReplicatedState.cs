@@ -40,7 +40,7 @@ public sealed partial class ReplicatedState
         _verify = verify;
         if (limits.Authorities is not null)
             ArgumentNullException.ThrowIfNull(verify);
-        Inspector = new Inspector(machine, hasAuthorities: limits.Authorities is not null);
+        Inspector = new Inspector(machine, hasAuthorities: limits.Authorities is not null) { StorageQuota = () => _limits.StorageQuota };
         _clients = new ClientTable(limits, AccessUnder(limits, chain, verify)) { Inspector = Inspector, Chain = chain };
     }
 
@@ -124,6 +124,7 @@ public sealed partial class ReplicatedState
         }
 
         var results = ExecuteSegments(block, took);
+        Stored?.Store.SaveLedger();
         ThrowIfFailed();
         return results;
     }
@@ -146,6 +147,7 @@ public sealed partial class ReplicatedState
             Version = VersionIn(block.Epoch),
             TypedFormat = Limits.TypedFormat,
             BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps,
+            StorageQuota = Limits.StorageQuota,
         };
         for (var i = 0; i < results.Length; i++)
         {
@@ -280,7 +282,7 @@ public sealed partial class ReplicatedState
     }
 
     /// <summary>Rethrows a failed disk read, which must not turn into a result that differs from other replicas' results.</summary>
-    internal void ThrowIfFailed() => Stored?.Store.Entries.ThrowIfFailed();
+    internal void ThrowIfFailed() => Stored?.Store.Stored.ThrowIfFailed();
 
     // A slow clock must not revive a grant that has already expired for commands.
     private DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;

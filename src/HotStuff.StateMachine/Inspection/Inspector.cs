@@ -28,6 +28,32 @@ internal sealed class Inspector
     public bool HasMalformedCommands => _refusals.NewestFirst()
         .Any(refused => refused.Reason.Code is nameof(KeyValueStatus.BadCommand) or nameof(Events.EventStatus.Malformed));
 
+    /// <summary>The quota of the state's epoch.</summary>
+    public Func<long?> StorageQuota { get; init; } = () => null;
+
+    /// <summary>Null unless a quota is in force.</summary>
+    public StorageUsage? Usage() => StorageQuota() is { } quota && Machine.ChargedStore is { } store
+        ? new StorageUsage(quota, store.Ledger?.Usage() ?? [])
+        : null;
+
+    /// <summary>Lists how much of the storage quota each member uses, largest first.</summary>
+    public Listing Storage()
+    {
+        var (quota, members) = Usage() ?? throw new InspectionException(Machine.ChargedStore is null
+            ? "a storage quota applies only to a TypedStateMachine, the key-value store and the event store"
+            : "the chain has no storage quota: set one with hotstuff epoch draft --storage-quota BYTES");
+        var names = Names();
+        var items = members.OrderByDescending(member => member.Bytes).Select(member => new JsonObject
+        {
+            ["member"] = names.Of(member.Owner),
+            ["owner"] = member.Owner,
+            ["usedBytes"] = member.Bytes,
+            ["quotaBytes"] = quota,
+            ["percent"] = 100 * member.Bytes / quota,
+        });
+        return new Listing(items, Next: null);
+    }
+
     /// <summary>Records a command if its result is a refusal.</summary>
     public void NoteResult(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
     {

@@ -24,7 +24,7 @@ internal sealed class KeyValueViews(KeyValueStore store) : EntryViews(store, ((I
 
     // An absent key and a lost compare-and-swap are ordinary results.
     public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) =>
-        result is [(byte)KeyValueStatus.NotANumber or (byte)KeyValueStatus.Overflow or (byte)KeyValueStatus.BadCommand]
+        result is [>= (byte)KeyValueStatus.NotANumber and <= (byte)KeyValueStatus.QuotaExceeded]
             ? new RefusalReason("refused", ((KeyValueStatus)result[0]).ToString(), Detail: null)
             : null;
 

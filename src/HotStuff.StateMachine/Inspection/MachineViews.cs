@@ -29,6 +29,10 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The names of the tables that the application declares. It reads no state.</summary>
     public virtual IEnumerable<string> DeclaredTables => [];
 
+    /// <summary>The entries, if the state machine enforces the storage quota.</summary>
+    public EntryStore? ChargedStore =>
+        machine is KeyValueStore or EventStore or IInspectedMachine ? (machine as IStoredMachine)?.Store : null;
+
     public static MachineViews Of(IStateMachine machine) => machine switch
     {
         IInspectedMachine inspected => inspected.Views,

@@ -28,6 +28,9 @@ public enum KeyValueStatus : byte
 
     /// <summary>The command is malformed, or a query tries to write.</summary>
     BadCommand = 7,
+
+    /// <summary>Nothing was written, because the member would exceed <see cref="Consensus.ProtocolLimits.StorageQuota"/>.</summary>
+    QuotaExceeded = 8,
 }
 
 /// <summary>A key and its value.</summary>
@@ -57,7 +60,7 @@ public sealed record KeyValueResult(KeyValueStatus Status, ReadOnlyMemory<byte> 
         {
             KeyValueStatus.Value or KeyValueStatus.Mismatch => new KeyValueResult(status, rest, [], HasMore: false),
             KeyValueStatus.Entries => TryReadEntries(rest),
-            <= KeyValueStatus.BadCommand when rest.IsEmpty => new KeyValueResult(status, default, [], HasMore: false),
+            <= KeyValueStatus.QuotaExceeded when rest.IsEmpty => new KeyValueResult(status, default, [], HasMore: false),
             _ => null,
         };
     }

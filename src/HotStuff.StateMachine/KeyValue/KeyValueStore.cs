@@ -34,6 +34,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         _changes.Forget();
+        _store.Ledger?.ChargeNobody();
         Execute(command, result);
     }
 
@@ -49,6 +50,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         _changes.Begin(new ChangePlace(context.Height.Number, context.Position), context.Block);
+        _store.ChargeCaller(context);
         Execute(command, result);
     }
 
@@ -104,6 +106,8 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
             [(byte)KeyValueOperation.Get or (byte)KeyValueOperation.Delete, .. var rest] => rest,
             [(byte)KeyValueOperation.Increment, _, _, _, _, _, _, _, _, .. var rest] => rest,
             [(byte)KeyValueOperation.CompareAndSwap, _, .. var rest] when KeyValueFields.TryRead(ref rest, out var first) => first,
+            [(byte)KeyValueOperation.Put, .. var rest]
+                when _store.ReadsBeforeWrites && KeyValueFields.TryRead(ref rest, out var first) => first,
             _ => [],
         };
         if (IsKey(key))
@@ -175,7 +179,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
         }
         else if (_store.Entries.TryGet(key, out _))
         {
-            _store.Delete(key);
+            _store.DeleteCharged(key);
             _changes.Add(key, [], isRemoval: true);
             Answer(result, KeyValueStatus.Ok);
         }
@@ -236,9 +240,10 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
 
         Span<byte> digits = stackalloc byte[20];
         Utf8Formatter.TryFormat(sum, digits, out var length);
-        _store.Put(key, digits[..length]);
-        _changes.Add(key, digits[..length], isRemoval: false);
-        Answer(result, KeyValueStatus.Value, digits[..length]);
+        if (TrySet(key, digits[..length]))
+            Answer(result, KeyValueStatus.Value, digits[..length]);
+        else
+            Answer(result, KeyValueStatus.QuotaExceeded);
     }
 
     private void Scan(ReadOnlySpan<byte> arguments, IBufferWriter<byte> result)
@@ -280,11 +285,15 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
         result.Write(chosen.WrittenSpan);
     }
 
-    private void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> result)
+    private void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> result) =>
+        Answer(result, TrySet(key, value) ? KeyValueStatus.Ok : KeyValueStatus.QuotaExceeded);
+
+    private bool TrySet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        _store.Put(key, value);
+        if (!_store.TryPutCharged(key, value, Allowance.Quota))
+            return false;
         _changes.Add(key, value, isRemoval: false);
-        Answer(result, KeyValueStatus.Ok);
+        return true;
     }
 
     private static void Answer(IBufferWriter<byte> result, KeyValueStatus status, ReadOnlySpan<byte> bytes = default)

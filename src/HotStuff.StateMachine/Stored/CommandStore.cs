@@ -76,6 +76,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         return checksum;
     }
 
+    /// <summary>Whether the storage quota lets the command make its changes. <see cref="Commit"/> does not check that.</summary>
+    public bool FitsQuota(Allowance allowance) => _changes is null || store.Ledger is not { } ledger || ledger.Allows(_changes, allowance);
+
     public void Commit()
     {
         CloseCursor();
@@ -85,9 +88,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         for (change.Seek([]); change.IsValid; change.Next())
         {
             if (change.IsRemoval)
-                store.Delete(change.Key);
+                store.DeleteCharged(change.Key);
             else
-                store.Put(change.Key, change.Value);
+                store.TryPutCharged(change.Key, change.Value, Allowance.Unlimited);
         }
     }
 

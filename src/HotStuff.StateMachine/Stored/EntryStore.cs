@@ -36,16 +36,32 @@ internal interface IStoredMachine
 /// <param name="queues">The key prefixes of entries that are deleted in the order in which they were added.</param>
 internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
 {
+    /// <summary>The maximum length of a value in <see cref="Stored"/>.</summary>
+    public const int MaxStoredValueBytes = IStateStore.MaxValueBytes + PayerTrailer.MaxBytes;
+
     private Digest? _digest;
+    private StorageLedger? _ledger;
+
+    // Null until the ledger has been looked up.
+    private IEntries? _visible;
 
     public ISnapshotFormat Format => format;
 
-    /// <summary>Modify the entries only through <see cref="Put"/> and <see cref="Delete"/>.</summary>
-    public IEntries Entries
+    /// <summary>The entries as snapshots and databases have them, with the data of the <see cref="Ledger"/>.</summary>
+    public IEntries Stored
     {
         get;
-        set => (field, _digest) = (value, null);
+        set => (field, _digest, _ledger, _visible) = (value, null, null, null);
     } = new MemoryEntries(new EntryTable(queues));
+
+    /// <summary>The entries as the state machine wrote them. Modify them only through the methods of this class.</summary>
+    public IEntries Entries => _visible ?? OpenLedger();
+
+    /// <summary>Null if the state has never had a storage quota.</summary>
+    public StorageLedger? Ledger => Entries == Stored ? null : _ledger;
+
+    /// <summary>Whether charged writes read their entries first. Any thread may use it, as a hint.</summary>
+    public bool ReadsBeforeWrites => _ledger is not null;
 
     /// <summary>Replaces <see cref="InMemory"/> in a restore. If the enumeration throws, the current entries must stay intact.</summary>
     public Func<IEnumerable<SnapshotEntry>, IEntries>? Load { get; set; }
@@ -61,12 +77,53 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
         return loaded;
     }
 
+    /// <summary>Makes a command's caller pay for the next charged writes. The first command under a quota creates the ledger.</summary>
+    public void ChargeCaller(in CommandContext context)
+    {
+        if (context.StorageQuota is not null && Ledger is null)
+        {
+            StorageLedger.Create(Stored, context);
+            OpenLedger();
+        }
+
+        Ledger?.ChargeCaller(context);
+    }
+
+    /// <summary>Writes an entry that members pay for; false if the payer's quota has no room for it.</summary>
+    public bool TryPutCharged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance)
+    {
+        _digest = null;
+        if (Ledger is { } ledger)
+            return ledger.TryPut(key, value, allowance);
+        Stored.Put(key, value);
+        return true;
+    }
+
+    /// <summary>Deletes an entry, and refunds its payers.</summary>
+    public void DeleteCharged(ReadOnlySpan<byte> key)
+    {
+        _digest = null;
+        if (Ledger is { } ledger)
+            ledger.Delete(key);
+        else
+            Stored.Delete(key);
+    }
+
+    /// <summary>Brings <see cref="Stored"/> up to date. Call it after commands, before those entries are copied.</summary>
+    public void SaveLedger()
+    {
+        if (_ledger?.TrySave() == true)
+            _digest = null;
+    }
+
+    /// <summary>Writes an entry that nobody ever pays for, because the state machine bounds entries of its kind.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         _digest = null;
         Entries.Put(key, value);
     }
 
+    /// <summary>Deletes an entry that <see cref="Put"/> wrote.</summary>
     public void Delete(ReadOnlySpan<byte> key)
     {
         _digest = null;
@@ -75,15 +132,19 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
 
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        using var snapshot = new EntrySnapshot(Entries, format);
+        SaveLedger();
+        using var snapshot = new EntrySnapshot(Stored, format);
         while (snapshot.WriteNext(destination, int.MaxValue))
         {
         }
     }
 
     // For a state on disk, a replica takes snapshots from the database files instead of calling this method.
-    public IStateSnapshot BeginSnapshot() =>
-        Entries is MemoryEntries memory ? new EntrySnapshot(memory.Freeze(), format) : new WrittenSnapshot(Snapshot);
+    public IStateSnapshot BeginSnapshot()
+    {
+        SaveLedger();
+        return Stored is MemoryEntries memory ? new EntrySnapshot(memory.Freeze(), format) : new WrittenSnapshot(Snapshot);
+    }
 
     public void Restore(ReadOnlySpan<byte> snapshot)
     {
@@ -94,22 +155,31 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
     public void Restore(Stream snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        Entries = (Load ?? InMemory)(Checked(format.ReadEntries(snapshot, isWhole: true)));
+        Stored = (Load ?? InMemory)(Checked(format.ReadEntries(snapshot, isWhole: true)));
     }
 
-    public Digest Digest() => _digest ??= SnapshotDigest.Of(Snapshot);
+    public Digest Digest()
+    {
+        SaveLedger();
+        return _digest ??= SnapshotDigest.Of(Snapshot);
+    }
+
+    private IEntries OpenLedger()
+    {
+        _ledger = StorageLedger.Open(Stored);
+        return _visible = _ledger?.Visible ?? Stored;
+    }
 
     private static IEnumerable<SnapshotEntry> Checked(IEnumerable<SnapshotEntry> entries)
     {
         var (previous, count) = (ReadOnlyMemory<byte>.Empty, 0L);
         foreach (var entry in entries)
         {
-            if (!IsKey(entry.Key.Span) || previous.Span.SequenceCompareTo(entry.Key.Span) >= 0
-                || entry.Value.Length > IStateStore.MaxValueBytes)
-            {
+            var isInPlace = entry.Key.IsEmpty
+                ? count == 0 && StorageLedger.IsEncoding(entry.Value.Span)
+                : IsKey(entry.Key.Span) && previous.Span.SequenceCompareTo(entry.Key.Span) < 0;
+            if (!isInPlace || entry.Value.Length > MaxStoredValueBytes)
                 throw new InvalidDataException($"Entry {count} in the snapshot is out of order, or its key or value has a wrong length.");
-            }
-
             (previous, count) = (entry.Key, count + 1);
             yield return entry;
         }

@@ -29,6 +29,7 @@ public abstract partial class TypedStateMachine
         _responses.ForgetOld(ref _clock);
 
         Caller = context.Grant;
+        _store.ChargeCaller(context);
         LastRun = default;
         var request = Envelope.Read(command);
         result.Write(request.Kind switch
@@ -174,6 +175,7 @@ public abstract partial class TypedStateMachine
     {
         if (VersionBegun >= _context.Version)
             return 0;
+        _store.Ledger?.ChargeNobody();
         var (walk, written) = (new RowWalk(_store, State), 0L);
         var mayContinue = walk.TryStartStep(_context.Height, _context.BeginsVersionsInSteps ? StepBytes : null);
         while (mayContinue && VersionBegun < _context.Version)
@@ -235,7 +237,9 @@ public abstract partial class TypedStateMachine
         {
             _store.Entries.TryGet(key, out var stored);
             var call = stored.ToArray();
-            _store.Delete(key);
+            // A timer is never refused. Otherwise a member could fill its quota to cancel a timer on which others rely.
+            _store.Ledger?.ChargeCreatorOf(key);
+            _store.DeleteCharged(key);
             var result = Run(call, TryRead(call, isQuery: false), ChangeCause.Timer);
             _views.ReportOwn(ChangeCause.Timer, _context, call, result);
             _labels.ReportTimer(call, result);
@@ -338,6 +342,8 @@ public abstract partial class TypedStateMachine
         try
         {
             var answer = Invoke(handler, request);
+            if (answer[0] == (byte)AnswerKind.Answer && !State.FitsQuota(Allowance.Quota))
+                answer = Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
             if (answer[0] == (byte)AnswerKind.Answer && State.HasChanges)
                 CommitChange(cause, call, answer.AsSpan(1));
             else

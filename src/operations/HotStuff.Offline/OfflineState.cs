@@ -105,7 +105,7 @@ internal sealed class OfflineState : IDisposable
         _entries = disk.Has(name) ? disk.OpenToRead(name) : null;
         // Changes stay in the overlay, which is never written to disk.
         State.Restore(snapshot, _chain, _ => (State.Stored ?? throw new InvalidDataException("The state machine needs an IStateStore."))
-            .Store.Entries = new OverlayEntries(_entries ?? throw new StoreException($"{_directory} lacks state/{name}"), _ => { }));
+            .Store.Stored = new OverlayEntries(_entries ?? throw new StoreException($"{_directory} lacks state/{name}"), _ => { }));
 
         ReadOnlyMemory<byte>? ReadChunk(int index)
         {

@@ -59,8 +59,17 @@ internal sealed class PagedFormat(Checkpoints checkpoints, HostRuntime runtime) 
     public bool TryLookUp(SnapshotManifest snapshot, ReadOnlyMemory<byte> key, out ReadOnlyMemory<byte>? value)
     {
         byte[] buffer = [];
-        var length = checkpoints.Read<int?>(snapshot, entries => EntryStore.IsKey(key.Span) ? entries.Read(key.Span, ref buffer) : -1);
+        var length = checkpoints.Read<int?>(
+            snapshot, entries => EntryStore.IsKey(key.Span) ? ReadValue(entries, key.Span, ref buffer) : -1);
         value = length >= 0 ? buffer.AsMemory(0, length.Value) : default(ReadOnlyMemory<byte>?);
         return length is not null;
+    }
+
+    /// <summary>Returns the length of a value without its <see cref="PayerTrailer"/>; -1 if the key is absent.</summary>
+    private static int ReadValue(IEntryDatabase entries, ReadOnlySpan<byte> key, ref byte[] buffer)
+    {
+        var trailer = entries.Read(StorageLedger.Key, ref buffer) >= 0 ? PayerTrailer.OfLedger(buffer) : null;
+        var length = entries.Read(key, ref buffer);
+        return trailer is null || length < 0 ? length : trailer.ValueOf(buffer.AsSpan(0, length)).Length;
     }
 }

@@ -207,7 +207,7 @@ internal sealed class StoredState : IStateBackend
         if (_failure is not null || _isDistrusted || _completed is null || _completed != _setup.State.Last || !_setup.State.CanResume)
             return;
         _ending.Cancel();
-        if (_entries.Entries is MemoryEntries memory && IsWorthSaving(memory))
+        if (_entries.Stored is MemoryEntries memory && IsWorthSaving(memory))
             AddDatabase();
         // A database that is behind would make the write wait for a compaction.
         if (_live is null || _live.Database.Backlog > 0)
@@ -284,7 +284,7 @@ internal sealed class StoredState : IStateBackend
                 if (_setup.Store.FindCommitted(last.Height)?.Id != last.Id)
                     return false;
                 var keepsDatabase = _setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints;
-                _entries.Entries = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
+                _entries.Stored = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
                 _completed = last;
                 _changedKeys.Reset(last.Height);
                 _setup.Runtime.Reached(RarePath.StateResumed);
@@ -320,7 +320,7 @@ internal sealed class StoredState : IStateBackend
             return Checkpoints.GiveUp(manifest, (exception.InnerException ?? exception).Message);
         }
 
-        _entries.Entries = Install(copy);
+        _entries.Stored = Install(copy);
         return true;
     }
 
@@ -344,7 +344,7 @@ internal sealed class StoredState : IStateBackend
     /// <summary>Writes a state in memory to a new database. Commands wait meanwhile.</summary>
     private void AddDatabase()
     {
-        if (_entries.Entries is not MemoryEntries memory)
+        if (_entries.Stored is not MemoryEntries memory)
             return;
         Fill(loader =>
         {
@@ -352,7 +352,7 @@ internal sealed class StoredState : IStateBackend
             for (entry.Seek([]); entry.IsValid; entry.Next())
                 loader.Add(entry.Key, entry.Value);
         });
-        _entries.Entries = Install(_setup.IsOnDisk ? null : memory);
+        _entries.Stored = Install(_setup.IsOnDisk ? null : memory);
         _changedKeys.Reset(_setup.State.Height);
     }
 

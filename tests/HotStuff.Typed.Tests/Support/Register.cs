@@ -32,7 +32,7 @@ internal sealed class Register : IDisposable
     {
         _directory = new TemporaryDirectory();
         _disk = new OverlayEntries(new RocksDisk(_directory.Path, cacheBytes: 8 << 20).Open("live"), _ => { });
-        ((IStoredMachine)Machine).Store.Entries = _disk;
+        ((IStoredMachine)Machine).Store.Stored = _disk;
     }
 
     public void WriteBatch()

@@ -17,7 +17,8 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
     {
         using var whole = Open(setup.Snapshots, manifest, 0);
         var start = ReplicatedState.FindMachine(whole, setup.Chain, setup.LimitsIn);
-        return new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start);
+        var entries = state is KeyValueStore ? new VisibleSnapshot(state) : state;
+        return new EntryTreeBuilder(entries, Open(setup.Snapshots, manifest, start), start);
     }
 
     /// <summary>Creates a proof for a key, signed by this replica.</summary>

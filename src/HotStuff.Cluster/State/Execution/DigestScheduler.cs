@@ -47,5 +47,6 @@ internal sealed class DigestScheduler(ExecutorSetup setup, Action<TimeSpan> call
         CommandsExecuted = setup.State.CommandsExecuted,
         DuplicatesSuppressed = setup.State.DuplicatesSuppressed,
         Digest = digest,
+        Storage = setup.State.Inspector.Usage(),
     };
 }

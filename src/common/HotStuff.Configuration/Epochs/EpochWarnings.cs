@@ -62,8 +62,6 @@ internal static class EpochWarnings
             yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
         if (after.KeptResultBytes < before.KeptResultBytes)
             yield return "the replicas keep fewer results, so a client that retries a command may not learn its result";
-        if (before.StorageQuota is null && after.StorageQuota is not null)
-            yield return "replicas and clients up to version 0.3.0 cannot follow a chain that has had a storage quota";
         if (after.StorageQuota < (before.StorageQuota ?? long.MaxValue))
             yield return $"writes that take a member above {after.StorageQuota} stored bytes are refused";
         if (before.StorageQuota < (after.StorageQuota ?? long.MaxValue))

@@ -82,6 +82,9 @@ internal static class GenesisRules
             throw Wrong(source, "stateMachine", machine, MachineNames.Allowed);
         if (limits.Problem() is { } problem)
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
+        // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
+        if (limits is { StorageQuota: not null, TypedFormat: < 3 })
+            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3: add --typed-format 3");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
             CheckOneRound(source, protocol, leaders, signatures);
     }

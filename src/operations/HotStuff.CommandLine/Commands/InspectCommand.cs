@@ -18,7 +18,8 @@ internal sealed class InspectCommand : FileCommand
     private readonly Argument<string[]> _view = new("VIEW")
     {
         Arity = ArgumentArity.ZeroOrMore,
-        Description = "tables, rows TABLE, timers, changes, block HEIGHT or refusals, with the options of 'hotstuff pbm help inspect'",
+        Description =
+            "tables, rows TABLE, timers, changes, storage, block HEIGHT or refusals, with the options of 'hotstuff pbm help inspect'",
     };
 
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "Your own copy of the genesis file", "genesis.json", "FILE");

@@ -278,6 +278,7 @@ internal sealed partial class KvCommand : HostCommand
             KeyValueStatus.Mismatch => $"the value is '{Shown(result.Value.Span, isHex)}', not the expected one",
             KeyValueStatus.NotANumber => "the key's value is not a number",
             KeyValueStatus.Overflow => "the sum does not fit 64 bits",
+            KeyValueStatus.QuotaExceeded => StorageLedger.Refusal,
             KeyValueStatus.BadCommand => "the replicas do not understand this command; do they run another state machine or version?",
             _ => null,
         };

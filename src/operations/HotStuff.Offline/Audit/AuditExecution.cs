@@ -58,7 +58,7 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
     {
         state.MarkSnapshot();
         using var snapshot = state is { Limits.PagedCheckpoints: true, Stored: { } stored }
-            ? state.BeginSnapshot(new PageIndexSnapshot(stored.Store.Entries, earlier: null), isPaged: true)
+            ? state.BeginSnapshot(new PageIndexSnapshot(stored.Store.Stored, earlier: null), isPaged: true)
             : state.BeginSnapshot();
         using var chunks = new ChunkDigests(state.Limits.SnapshotChunkBytes);
         var piece = new ArrayBufferWriter<byte>();

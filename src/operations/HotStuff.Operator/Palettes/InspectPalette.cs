@@ -33,6 +33,7 @@ internal sealed class InspectPalette : ICommandPalette
         View("rows", "TABLE", "Lists a table's rows in key order", Index, Key, From, Before, Reverse, Limit, Cursor),
         View("timers", operand: null, "Lists the pending timers, the next one first", Limit, Cursor),
         View("changes", operand: null, "Lists the recent changes, newest first", Limit, Cursor),
+        View("storage", operand: null, "Lists how much of the storage quota each member uses, largest first"),
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
         View("refusals", operand: null, "Lists recent refusals with caller and reason, newest first", Caller, Limit, Cursor),
     ];

@@ -51,7 +51,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
             .WithSummary("Sets a key's value to the request body. Returns 201 if the key is new, otherwise 204." + Receipts)
             .Accepts<Stream>(isOptional: true, "*/*")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
-            .ProducesProblem(StatusCodes.Status413PayloadTooLarge);
+            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status507InsufficientStorage);
         Describe(routes.MapDelete("/kv/{**key}", DeleteAsync), "kv")
             .WithSummary("Removes a key." + Receipts)
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
@@ -121,7 +121,10 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
         var put = await KeyValuePut.RunAsync(client, bytes, value, MaxBytes, context.RequestAborted);
         var result = Confirmed(context, put.Result);
-        if (KeyValueResult.TryRead(result) is not { Status: KeyValueStatus.Ok })
+        var status = KeyValueResult.TryRead(result)?.Status;
+        if (status == KeyValueStatus.QuotaExceeded)
+            return CommandProblems.Of(StatusCodes.Status507InsufficientStorage, StorageLedger.RefusalCode, StorageLedger.Refusal);
+        if (status != KeyValueStatus.Ok)
             return OtherStateMachine();
         if (!put.IsCertain)
             context.Response.Headers["X-HotStuff-Uncertain-Status"] = "true";

@@ -10,9 +10,10 @@ namespace HotStuff.Web;
 /// <summary>Serves the meters <c>HotStuff</c> and <c>System.Runtime</c> in the text format of Prometheus.</summary>
 internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
 {
-    // Slightly above the number of label combinations of any instrument but those of requests. Series are preallocated, so the
-    // default of 2000 would take megabytes.
+    // Slightly above the number of label combinations of any instrument but those of requests and members. Series are preallocated, so
+    // the default of 2000 would take megabytes.
     private const int MaxSeries = 64;
+    private const int MaxMembers = 512;
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
@@ -22,7 +23,7 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
                 ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics.RequestSeries) }
-            : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
+            : new MetricStreamConfiguration { CardinalityLimit = instrument.Name == NodeMetrics.StorageUsed ? MaxMembers : MaxSeries })
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))
         .Build();
 

@@ -16,6 +16,7 @@ internal sealed class NodeMetrics : IDisposable
     public const string Requests = "hotstuff.requests";
     public const string RequestTime = "hotstuff.request_time";
     public const string ValidatorWorking = "hotstuff.validator_working";
+    public const string StorageUsed = "hotstuff.storage_used";
 
     private readonly Meter _meter = new(NodeInstruments.MeterName);
     private readonly NodeObserver _observer;
@@ -36,6 +37,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveRequests(node.Counters);
         ObserveExpiriesAndDisk(node);
         ObserveBackupAndArchive(node);
+        ObserveStorageQuota(node);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
         Gauge("hotstuff.paused", null, "1 if an operator has paused the replica, else 0", () => node.IsPaused ? 1 : 0);
@@ -207,6 +209,21 @@ internal sealed class NodeMetrics : IDisposable
             return;
         Gauge("hotstuff.archived_height", null, "The height of the archive's last block on disk", () => node.Archive?.Height.Number);
         Gauge("hotstuff.archive_free", "By", "Free space of the file system with the archive", () => DataDirectory.Free(directory));
+    }
+
+    private void ObserveStorageQuota(IOperatedNode node)
+    {
+        ReportGauge("hotstuff.storage_quota", "By", "The bytes that each member may store", report => report.Storage?.Quota);
+        _meter.CreateObservableGauge(StorageUsed, Used, "By", "The part of its storage quota that a member uses");
+
+        IEnumerable<Measurement<long>> Used()
+        {
+            if (_report?.Storage is not { } storage)
+                yield break;
+            var names = node.Genesis.NamesIn(node.Configuration);
+            foreach (var (owner, bytes) in storage.Members)
+                yield return new(bytes, _replica, new("member", names.Of(owner) ?? owner));
+        }
     }
 
     private ObservableGauge<long> Gauge(string name, string? unit, string description, Func<long?> value) =>

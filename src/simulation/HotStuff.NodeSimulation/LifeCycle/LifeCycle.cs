@@ -86,6 +86,8 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             PagedCheckpoints = Current.Limits is { SignedCommands: true, PagedCheckpoints: false } && !world.Plan.IsPlain,
             MaxBlockCommands = dice.Pick([64, 4000]),
             TypedFormat = world.Plan.IsTyped ? ProtocolLimits.LatestTypedFormat : Current.Limits.TypedFormat,
+            // Never reached, so the workload's checks still hold, but all nodes must agree on the accounts.
+            StorageQuota = world.Plan.IsTyped && Current.Limits.StorageQuota is null ? ProtocolLimits.MaxStorageQuota : null,
         };
         return Owners.ChangeAsync("other snapshots and limits", NextEpoch.Draft(Current, limits: limits));
     }

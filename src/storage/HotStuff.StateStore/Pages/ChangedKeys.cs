@@ -62,11 +62,11 @@ internal sealed class ChangedKeys
         var next = new PriorityQueue<ReadOnlyMemory<byte>, byte[]>(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
         foreach (var run in runs)
             Enqueue(run.Keys);
-        byte[] last = [];
+        byte[]? last = null;
         while (next.TryDequeue(out var rest, out var key))
         {
             Enqueue(rest);
-            if (!key.AsSpan().SequenceEqual(last))
+            if (last is null || !key.AsSpan().SequenceEqual(last))
                 yield return last = key;
         }
 

@@ -18,7 +18,7 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
     public const int MaxBytes = 4096;
 
     /// <summary>The maximum size of a page with one entry.</summary>
-    public const int MaxSingleBytes = IStateStore.MaxKeyBytes + IStateStore.MaxValueBytes + (2 * Varint.MaxSize);
+    public const int MaxSingleBytes = IStateStore.MaxKeyBytes + EntryStore.MaxStoredValueBytes + (2 * Varint.MaxSize);
 
     /// <summary>The approximate size of a page's record in the index.</summary>
     public const int IndexBytes = 42;
@@ -81,7 +81,7 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
         var start = index.TryReadField();
         var reader = new CanonicalReader(index.Take(2 + 4 + Digest.Size));
         var (bits, length, digest) = (reader.UInt16(), reader.Int32(), reader.Digest());
-        return start is not null && EntryStore.IsKey(start) && !reader.Failed && length is > 0 and <= MaxSingleBytes
+        return start is { Length: <= IStateStore.MaxKeyBytes } && !reader.Failed && length is > 0 and <= MaxSingleBytes
             ? new Page(start, bits, length, digest)
             : null;
     }

@@ -18,7 +18,7 @@ internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread,
     private readonly byte[] _lastKey = new byte[IStateStore.MaxKeyBytes];
     private ArrayBufferWriter<byte> _entries = new();
     private ArrayBufferWriter<byte> _spare = new();
-    private int _lastKeyLength;
+    private int _lastKeyLength = NoNeighbour;
     private int _length;
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -41,7 +41,7 @@ internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread,
 
     private void Add(ReadOnlySpan<byte> key, int bits, int length, Page? unchanged)
     {
-        var common = _lastKeyLength == 0 ? NoNeighbour : Page.CommonBits(_lastKey.AsSpan(0, _lastKeyLength), key);
+        var common = _lastKeyLength == NoNeighbour ? NoNeighbour : Page.CommonBits(_lastKey.AsSpan(0, _lastKeyLength), key);
         while (_parts.Count > 0 && _length + length > Page.MaxBytes)
             EmitFirst(common);
         _parts.Add(new Part(common, bits, length, unchanged));

@@ -16,6 +16,9 @@ internal static class KeyValueWords
     private static string? OfCommand(KeyValueOperation operation, ReadOnlySpan<byte> rest, KeyValueStatus status) =>
         (operation, status) switch
         {
+            (KeyValueOperation.Put or KeyValueOperation.CompareAndSwap, KeyValueStatus.QuotaExceeded) =>
+                OfCommand(operation, rest, KeyValueStatus.Ok),
+            (KeyValueOperation.Increment, KeyValueStatus.QuotaExceeded) => OfCommand(operation, rest, KeyValueStatus.Value),
             (KeyValueOperation.Get, KeyValueStatus.Value or KeyValueStatus.NotFound) => $"get {Exact.Word(rest)}",
             (KeyValueOperation.Put, KeyValueStatus.Ok) when KeyValueFields.TryRead(ref rest, out var key) =>
                 $"put {Exact.Word(key)} {Exact.Word(rest)}",
