@@ -64,6 +64,7 @@ export class Blocks {
   #commit(o) {
     this.#reach(o, 'committed');
     const block = this.known.get(o.block);
+    if (!block) return;
     block.height ??= o.height ?? null;
     for (let below = this.known.get(block.parent); below && below.committed === Infinity; below = this.known.get(below.parent)) below.committed = o.at;
   }
