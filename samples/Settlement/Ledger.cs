@@ -4,7 +4,7 @@ using HotStuff.Typed;
 
 namespace Settlement;
 
-// A company is identified by the public key of its authority. No command names its sender, so nobody can send one in another's name.
+// A company is identified by its member id, which outlasts its keys. No command names its sender, so nobody can act for another.
 public sealed record SetLimit(string Debtor, long Cents) : ICommand<Position>;
 public sealed record Pay(string Payee, long Cents) : ICommand<Payment>;
 public sealed record GetPositions : IQuery<ImmutableArray<Position>>;

@@ -26,6 +26,7 @@ function chainIdOf(genesis) {
   const authorities = [...genesis.clients?.authorities ?? []].sort();
   const limits = ['maxBlockCommands', 'maxBlockBytes', 'maxCommandBytes', 'clientWindow', 'maxSessions', 'snapshotBlocks', 'snapshotBytes'];
   const names = [genesis.chain, genesis.protocol, genesis.leaders, genesis.signatures, ...clients];
+  const owners = JSON.stringify(genesis.owners, ['name', 'id', 'keys', 'replicas']);
   return sha256(
     tag(`hotstuff/genesis/${authorities.length > 0 ? 3 : clients.length + 1}`),
     ...names.map(name => field(Buffer.from(name))),
@@ -39,6 +40,7 @@ function chainIdOf(genesis) {
     ...genesis.limits.storageQuota === undefined ? [] : [field(Buffer.from(`q${genesis.limits.storageQuota}`))],
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
     ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))],
+    ...owners === undefined ? [] : [field(Buffer.concat([Buffer.from('o'), sha256(Buffer.from(owners))]))],
     ...genesis.stateMachine === undefined ? [] : [field(Buffer.from(`m:${genesis.stateMachine}`))]);
 }
 

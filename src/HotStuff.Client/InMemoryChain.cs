@@ -26,6 +26,9 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
 
     public int TypedFormat { get; set; } = ProtocolLimits.LatestTypedFormat;
 
+    /// <summary>The owners that have replaced their keys.</summary>
+    public OwnerList Owners { get; private set; } = OwnerList.Empty;
+
     private bool SeparatesAuthorities => (limits with { TypedFormat = TypedFormat }).Format.SeparatesAuthorities;
 
     private DateTimeOffset Now => clock.GetUtcNow() is var now && now > _time ? now : _time;
@@ -37,12 +40,19 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     {
         if (grant is null)
             return new ClientTable(limits);
-        var authorities = new ClientAuthorities([.. _access?.Authorities.Keys ?? [], grant.Owner]);
-        _access ??= new ClientAccess(default, (_, _, _) => false) { Authorities = authorities };
-        _access.Authorities = authorities;
+        Accept(grant.AuthorityKey);
         var table = new ClientTable(limits with { Authorities = null }, _access);
         table.Admit(client, grant);
         return table;
+    }
+
+    /// <summary>Gives an owner the key that a function derives from the number of its keys so far.</summary>
+    public void ReplaceAuthority(string id, Func<int, string> keyOf)
+    {
+        var owner = Owners.Of(id) ?? new ListedOwner(id, id, [id], []);
+        var key = keyOf(owner.Keys.Length);
+        Owners = Owners.With(owner with { Keys = owner.Keys.Add(key) });
+        Accept(key);
     }
 
     /// <summary>Adds a block, and returns the context of its command.</summary>
@@ -69,5 +79,14 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
             return denial;
         machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = SeparatesAuthorities }, query, result);
         return null;
+    }
+
+    /// <summary>Adds an authority, and removes all replaced keys.</summary>
+    private void Accept(string authority)
+    {
+        var keys = (_access?.Authorities.Keys ?? []).Add(authority);
+        var authorities = new ClientAuthorities(keys.Where(key => Owners.Of(key) is not { } owner || owner.Authority == key));
+        _access ??= new ClientAccess(default, (_, _, _) => false) { Authorities = authorities };
+        _access.Authorities = authorities;
     }
 }

@@ -83,6 +83,8 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
 
     int IKnownEpochs.MaxCommandBytesEver => _chain.Limits.MaxCommandBytes;
 
+    internal InMemoryChain Chain => _chain;
+
     internal TimeProvider Clock => _chain.Clock;
 
     internal Exception? LastFailure => (_chain.Machine as IExplainedMachine)?.LastFailure;
@@ -106,7 +108,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     {
         ArgumentNullException.ThrowIfNull(grant);
         lock (_chain.Lock)
-            return new InMemoryClient(_chain, grant);
+            return new InMemoryClient(_chain, grant.BoundTo(_chain.Owners));
     }
 
     /// <inheritdoc/>

@@ -102,7 +102,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     EpochNeighbours IEpochNode.Neighbours => _epochOperations.Neighbours;
 
-    IReadOnlyList<Founder> IEpochNode.Founders => Genesis.Founders;
+    IReadOnlyList<UnverifiedMember> IEpochNode.Founders => Genesis.Founders;
 
     bool IEpochNode.IsRemovedObserver => _opened.Epochs.IsRemovedObserver;
 

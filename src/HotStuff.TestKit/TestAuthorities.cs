@@ -6,16 +6,25 @@ using NSec.Cryptography;
 
 namespace HotStuff.TestKit;
 
-/// <summary>Authorities that a test knows by name. A name always has the same key, so the keys are not secret.</summary>
+/// <summary>Authorities that a test knows by name. A name always has the same keys, so the keys are not secret.</summary>
 public static class TestAuthorities
 {
     internal const ClientRights ReadAndWrite = ClientRights.Read | ClientRights.Write;
 
-    /// <summary>The <see cref="ClientGrant.Owner"/> of the grants of an authority.</summary>
-    public static string OwnerOf(string authority)
+    /// <summary>The <see cref="ClientGrant.Owner"/> of the grants of an authority, also after its key was replaced.</summary>
+    public static string OwnerOf(string authority) => PublicKeyOf(authority, replacements: 0);
+
+    /// <summary>
+    /// Gives an authority a new key, as <c>hotstuff epoch draft --replace-authority</c> does. Its existing clients lose their rights, and
+    /// later clients from <see cref="As"/> have the same <see cref="ClientGrant.Owner"/>.
+    /// </summary>
+    /// <param name="chain">Any client of the chain.</param>
+    /// <param name="authority">Any name.</param>
+    public static void ReplaceAuthority(this InMemoryClient chain, string authority)
     {
-        using var key = KeyOf(authority);
-        return Convert.ToHexStringLower(key.Export(KeyBlobFormat.RawPublicKey));
+        ArgumentNullException.ThrowIfNull(chain);
+        lock (chain.Chain.Lock)
+            chain.Chain.ReplaceAuthority(OwnerOf(authority), replacements => PublicKeyOf(authority, replacements));
     }
 
     /// <summary>Returns another client of the same chain, with a grant of the named authority.</summary>
@@ -35,22 +44,38 @@ public static class TestAuthorities
     {
         ArgumentNullException.ThrowIfNull(chain);
         var client = SHA256.HashData(Encoding.UTF8.GetBytes($"{authority}\n{name}"));
-        return chain.As(Grant(default, authority, client, name, rights, scope, expiry));
+        return chain.As(Grant(default, authority, client, name, rights, scope, expiry, chain.Chain.Owners));
     }
 
-    internal static ClientGrant Grant(
-        ChainId chain, string authority, ReadOnlySpan<byte> client, string name, ClientRights rights, string scope, DateTimeOffset? expiry)
+    internal static string PublicKeyOf(string authority, int replacements)
     {
-        using var key = KeyOf(authority);
+        using var key = KeyOf(authority, replacements);
+        return Convert.ToHexStringLower(key.Export(KeyBlobFormat.RawPublicKey));
+    }
+
+    /// <summary>Signs with the authority's latest key in the list.</summary>
+    internal static ClientGrant Grant(
+        ChainId chain,
+        string authority,
+        ReadOnlySpan<byte> client,
+        string name,
+        ClientRights rights,
+        string scope,
+        DateTimeOffset? expiry,
+        OwnerList? owners = null)
+    {
+        using var key = KeyOf(authority, (owners?.Of(OwnerOf(authority))?.Keys.Length ?? 1) - 1);
         return ClientGrant.Create(
             chain, key.Export(KeyBlobFormat.RawPublicKey), client, name, rights, scope, expiry ?? DateTimeOffset.MaxValue,
             statement => new Signature(SignatureAlgorithm.Ed25519.Sign(key, statement)));
     }
 
-    private static Key KeyOf(string authority)
+    private static Key KeyOf(string authority, int replacements)
     {
         ArgumentNullException.ThrowIfNull(authority);
         var secret = SHA256.HashData(Encoding.UTF8.GetBytes($"hotstuff/test-authority/{authority}"));
+        for (var i = 0; i < replacements; i++)
+            secret = SHA256.HashData(secret);
         return Key.Import(SignatureAlgorithm.Ed25519, secret, KeyBlobFormat.RawPrivateKey);
     }
 }

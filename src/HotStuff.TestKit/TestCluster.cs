@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
@@ -74,6 +76,7 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly IHost?[] _hosts;
     private readonly Type[] _machines;
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-test-").FullName;
+    private OwnerList _owners = OwnerList.Empty;
 
     private TestCluster(TestClusterOptions options, Type machine)
     {
@@ -141,9 +144,39 @@ public sealed class TestCluster : IAsyncDisposable
         string name = "client",
         ClientRights rights = TestAuthorities.ReadAndWrite,
         string scope = "",
-        DateTimeOffset? expiry = null) => _options.Authorities.Contains(authority, StringComparer.Ordinal)
-        ? Connect(Path.Combine(_directory, $"client-{Guid.NewGuid():N}"), authority, name, rights, scope, expiry)
-        : throw new ArgumentException($"Add '{authority}' to {nameof(TestClusterOptions)}.Authorities.", nameof(authority));
+        DateTimeOffset? expiry = null) =>
+        Connect(Path.Combine(_directory, $"client-{Guid.NewGuid():N}"), Known(authority), name, rights, scope, expiry);
+
+    /// <summary>
+    /// Starts an epoch that gives an authority a new key. Its existing clients lose their rights, and later clients from <see cref="As"/>
+    /// have the same <see cref="ClientGrant.Owner"/>.
+    /// </summary>
+    /// <exception cref="ArgumentException"><see cref="TestClusterOptions.Authorities"/> does not list the authority.</exception>
+    public async Task ReplaceAuthorityAsync(string authority)
+    {
+        var id = TestAuthorities.OwnerOf(Known(authority));
+        var listed = _owners.Of(id);
+        var owner = listed ?? new ListedOwner(id, ListedOwner.IsName(authority) ? authority : $"owner-{id[..16]}", [id], []);
+        var changes = new OwnerChanges
+        {
+            Declared = listed is null ? [owner] : [],
+            Authorities = [(owner.Name, TestAuthorities.PublicKeyOf(authority, owner.Keys.Length))],
+        };
+        await BeginEpochAsync(
+            $"the epoch with the new key of {authority}", current => NextEpoch.DraftWithObservers(current, null, owners: changes));
+        // The state adopts the new keys with the epoch's first block.
+        await WaitAsync(async () =>
+        {
+            foreach (var (index, service) in Running)
+            {
+                IEpochNode node = service.Replica!.Node;
+                if ((await node.ReportAsync(withDigest: false, CancellationToken.None)).Status.Executed <= node.Neighbours.End)
+                    return $"r{index} has not executed a block of the new epoch";
+            }
+
+            return null;
+        });
+    }
 
     /// <summary>A replica's data directory, for a <see cref="Rehearsal"/> while the replica is down.</summary>
     public string DataDirectoryOf(int replica) => Path.Combine(_directory, $"data-{replica}");
@@ -179,23 +212,7 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts an epoch with the given version of the rules. Commands submitted afterwards run under that version.</summary>
     public async Task BeginVersionAsync(int version)
     {
-        var options = new ClientOptions { Genesis = _genesis };
-        var next = NextEpoch.Draft(
-            (await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound)).Configuration, stateMachineVersion: version);
-        for (var replica = 0; replica < _hosts.Length; replica++)
-        {
-            using var signer = ReplicaKeyFile.Load(KeyFileOf(replica), _genesis);
-            next = next.Approve(signer);
-        }
-
-        await WaitAsync(async () =>
-        {
-            if (Running.All(one => one.Service.Replica!.Node.Configuration.Epoch >= next.Configuration.Epoch))
-                return null;
-            var outcome = await new EpochSubmission(options, next, AnswerBound).ProposeAsync(TimeSpan.Zero, CancellationToken.None);
-            await Task.Delay(5 * Pause);
-            return $"version {version} has not begun: {outcome.Reason ?? "it was submitted"}";
-        });
+        await BeginEpochAsync($"version {version}", current => NextEpoch.Draft(current, stateMachineVersion: version));
         if (!_machines.All(machine => machine.IsAssignableTo(typeof(TypedStateMachine))))
             return;
         await WaitAsync(async () =>
@@ -237,6 +254,31 @@ public sealed class TestCluster : IAsyncDisposable
             Directory.Delete(_directory, recursive: true);
     }
 
+    private string Known(string authority) => _options.Authorities.Contains(authority, StringComparer.Ordinal)
+        ? authority
+        : throw new ArgumentException($"Add '{authority}' to {nameof(TestClusterOptions)}.Authorities.", nameof(authority));
+
+    private async Task BeginEpochAsync(string what, Func<EpochConfiguration, NextEpoch> draft)
+    {
+        var options = new ClientOptions { Genesis = _genesis };
+        var next = draft((await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound)).Configuration);
+        for (var replica = 0; replica < _hosts.Length; replica++)
+        {
+            using var signer = ReplicaKeyFile.Load(KeyFileOf(replica), _genesis);
+            next = next.Approve(signer);
+        }
+
+        await WaitAsync(async () =>
+        {
+            if (Running.All(one => one.Service.Replica!.Node.Configuration.Epoch >= next.Configuration.Epoch))
+                return null;
+            var outcome = await new EpochSubmission(options, next, AnswerBound).ProposeAsync(TimeSpan.Zero, CancellationToken.None);
+            await Task.Delay(5 * Pause);
+            return $"{what} has not begun: {outcome.Reason ?? "it was submitted"}";
+        });
+        _owners = next.Configuration.Limits.Owners;
+    }
+
     private string KeyFileOf(int replica) => Path.Combine(_directory, $"replica-{replica}.key");
 
     /// <summary>Writes a key and its grant to two files that start with the given path, and returns their client.</summary>
@@ -245,7 +287,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         using (var key = ClientKey.Create($"{files}.key"))
         {
-            var grant = TestAuthorities.Grant(_genesis.ChainId, authority, key.PublicKey.Span, name, rights, scope, expiry);
+            var grant = TestAuthorities.Grant(_genesis.ChainId, authority, key.PublicKey.Span, name, rights, scope, expiry, _owners);
             GrantFile.Save($"{files}.grant", grant);
         }
 

@@ -159,7 +159,7 @@ public sealed class EpochReviewTests
         var signed = NextEpoch.Draft(current, protocol: "hotstuff2").Approve(signer);
         var forged = new SignatureShare(new ReplicaId(2), signed.Approvals[0].Signature);
 
-        Assert.Equal("approved by r1", EpochReview.ApprovedBy(new NextEpoch(signed.Configuration, signed.Approvals.Add(forged)), current));
+        Assert.Equal("approved by r1", EpochReview.ApprovedBy(new NextEpoch(signed.Configuration, signed.Approvals.Add(forged)), current, []));
     }
 
     private static EpochTerms WithAuthorities(EpochTerms terms, params string[] keys) =>
@@ -198,6 +198,8 @@ public sealed class EpochReviewTests
         Signature => [(path, new Signature(new byte[] { 1 }))],
         QuorumCertificate or VoteStatement or View => Variants(value, path),
         ImmutableArray<string> texts => [(path, texts.Add(Alpha))],
+        ImmutableArray<UnverifiedMember> files => [(path, files.Add(new UnverifiedMember("alpha", Alpha, null)))],
+        OwnerList owners => [(path, owners.With(new ListedOwner(Alpha, "alpha", [], [])))],
         ImmutableArray<Validator> { IsEmpty: true } => [(path, ImmutableArray.Create(Strangers[0] with { Replica = new ReplicaId(9) }))],
         ImmutableArray<Validator> all => Variants(all[^1], path).Select(one => (one.Path, (object)all.SetItem(all.Length - 1, (Validator)one.Value))),
         ProtocolLimits or ReplicaAddress or ReplicaPorts or ReplicaId or Epoch => Variants(value, path),

@@ -232,7 +232,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("clients", "1", "clients is 1; allowed: a text")]
     [InlineData("blocks", "4", "blocks is 4; allowed: 3")]
     [InlineData("limits.maxSessions", null, "limits.maxSessions is missing")]
-    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, blocks, typedFormat, stateMachine, checkpoints, clients, validators")]
+    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, blocks, typedFormat, stateMachine, owners, checkpoints, clients, validators")]
     [InlineData("validators", "[]", "validators is a list of 0; allowed: a list of 1 to 256 objects")]
     [InlineData("validators", "[3]", "validators[0] is 3; allowed: an object")]
     [InlineData("validators.1.index", "2", "validators[1].index is 2; allowed: 1, the position in the list")]

@@ -10,7 +10,7 @@ namespace HotStuff.Host.Tests;
 public sealed class ChainHealthTests
 {
     private static readonly EpochConfiguration Four = EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
-    private static readonly OwnerNames Names = new(OwnerList.Empty, ListedOwner.Joining("gamma", "key", null, new ReplicaId(3)));
+    private static readonly OwnerNames Names = new(OwnerList.Empty, new ListedOwner("key", "gamma", [], [new ReplicaId(3)]));
     private static readonly StatusReply Good = Says(Ready);
 
     [Fact]

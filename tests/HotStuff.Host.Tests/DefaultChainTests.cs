@@ -39,7 +39,9 @@ public sealed class DefaultChainTests : IDisposable
         await RunAsync(
             "member", "assemble", _directory.File("alpha.member.json"), "--chain", "test", "--open", "--out", _directory.File("genesis.json"));
 
-        Assert.Equal(Expected, TermsIn("genesis.json"));
+        var terms = TermsIn("genesis.json");
+        Assert.Equal("alpha", Assert.Single(terms.Limits.Owners.All).Name);
+        Assert.Equal(Expected with { Limits = Expected.Limits with { Owners = terms.Limits.Owners } }, terms);
     }
 
     [Fact]

@@ -30,6 +30,11 @@ public sealed class HostileMemberTests
         Scenario.Of(Tactics.ExtremeDrafts, LifeEvent.Salvage).HoldsWith("extreme drafts approved", "extreme drafts rejected");
 
     [Fact]
+    public void A_quorum_that_approves_blindly_gives_no_identity_away_with_new_keys_or_a_restore() =>
+        Scenario.Of(Tactics.Takeover, LifeEvent.KeyRotation, LifeEvent.Disaster).With(plan => plan with { HasAuthorities = true })
+            .HoldsWith("takeovers rejected", "takeovers not signed", "disasters", "SnapshotFetched");
+
+    [Fact]
     public void The_flood_of_a_client_without_a_grant_stays_out_of_blocks() =>
         Scenario.OfFloodingStranger.HoldsWith("batches far beyond a stranger's budget");
 }

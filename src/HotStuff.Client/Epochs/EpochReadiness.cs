@@ -76,6 +76,8 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             return "typed format 3";
         if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
             return "salvages that end the clients' sessions";
+        if (isBeforeFormat5 && !next.Limits.Owners.IsEmpty && Current.Limits.Owners.IsEmpty)
+            return "the list of owners";
         // The same builds that report the version of their rules support observers.
         return report is { RulesVersion: null } && !next.Observers.IsEmpty && Current.Observers.IsEmpty ? "observers" : null;
     }

@@ -22,9 +22,9 @@ internal sealed record ListedOwner(string Id, string Name, ImmutableArray<string
         name is [>= 'a' and <= 'z', ..] and { Length: <= 32 }
         && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
 
-    /// <summary>An owner as it joins a chain.</summary>
-    public static ListedOwner Joining(string name, string identityKey, string? authority, ReplicaId replica) =>
-        new(authority ?? identityKey, name, authority is null ? [] : [authority], [replica]);
+    /// <summary>Whether this is the same owner, with at most further keys and replicas.</summary>
+    public bool Continues(ListedOwner earlier) => Id == earlier.Id && Name == earlier.Name
+        && Keys.AsSpan().StartsWith(earlier.Keys.AsSpan()) && earlier.Replicas.All(Replicas.Contains);
 
     public bool HasAuthorityIn(ProtocolLimits limits) => Authority is { } key && limits.Authorities?.Keys.Contains(key) == true;
 

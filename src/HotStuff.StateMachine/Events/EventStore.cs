@@ -17,7 +17,7 @@ public sealed class EventStore : StoredStateMachine
 
     /// <summary>
     /// Reads need the read right, and writes the write right. A scope limits a grant to the space of that name. A space whose name begins
-    /// with an authority's key and a slash accepts writes only from that authority's clients.
+    /// with a member's id (<see cref="ClientGrant.Owner"/>) and a slash accepts writes only from that member's clients.
     /// </summary>
     public override string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
     {

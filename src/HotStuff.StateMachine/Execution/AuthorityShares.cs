@@ -14,7 +14,7 @@ namespace HotStuff.StateMachine;
 /// </remarks>
 internal sealed class AuthorityShares
 {
-    private readonly Dictionary<string, Share> _byOwner = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Share> _byKey = new(StringComparer.Ordinal);
 
     // The share without an authority, then the others in the order of their keys. That order breaks ties.
     private readonly List<Share> _all = [new Share()];
@@ -27,10 +27,10 @@ internal sealed class AuthorityShares
     /// </param>
     public AuthorityShares(ClientAuthorities authorities, AuthorityShares? before, long height)
     {
-        foreach (var owner in authorities.Keys)
+        foreach (var key in authorities.Keys)
         {
-            var share = new Share { ForgottenBirth = before?._byOwner.GetValueOrDefault(owner)?.ForgottenBirth ?? height };
-            _byOwner.Add(owner, share);
+            var share = new Share { ForgottenBirth = before?._byKey.GetValueOrDefault(key)?.ForgottenBirth ?? height };
+            _byKey.Add(key, share);
             _all.Add(share);
         }
     }
@@ -43,14 +43,14 @@ internal sealed class AuthorityShares
     public bool StartsNewSession(CommandSegment segment)
     {
         var commands = segment.GetEnumerator();
-        return segment.FirstSequence == 1 && commands.MoveNext() && RightsCommand.OwnerClaimedBy(commands.Current.Span) is { } owner
-            && segment.Client.Birth.Number > _byOwner.GetValueOrDefault(owner)?.ForgottenBirth;
+        return segment.FirstSequence == 1 && commands.MoveNext() && RightsCommand.KeyClaimedBy(commands.Current.Span) is { } key
+            && segment.Client.Birth.Number > _byKey.GetValueOrDefault(key)?.ForgottenBirth;
     }
 
     /// <summary>Makes a session the most recently used one of its authority, and moves its results there.</summary>
     public void MarkUsed(ClientSession session)
     {
-        var share = session.Grant is { } grant ? _byOwner.GetValueOrDefault(grant.Owner, _all[0]) : _all[0];
+        var share = session.Grant is { } grant ? _byKey.GetValueOrDefault(grant.AuthorityKey, _all[0]) : _all[0];
         if (session.Share != share)
         {
             foreach (var kept in session.Kept)
@@ -68,7 +68,7 @@ internal sealed class AuthorityShares
     /// <summary>Writes each authority's <see cref="Share.ForgottenBirth"/> (8 bytes). All else follows from the client table.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        var writer = new CanonicalWriter(destination.GetSpan(8 * _byOwner.Count));
+        var writer = new CanonicalWriter(destination.GetSpan(8 * _byKey.Count));
         foreach (var share in _all.Skip(1))
             writer.Int64(share.ForgottenBirth);
         destination.Advance(writer.Length);

@@ -187,6 +187,10 @@ public sealed class ClientTable
         if (Access is null || _limits.Authorities is not { } authorities)
             return;
         Access.Authorities = authorities;
+        Access.Owners = _limits.Owners;
+        // A replica that restores a snapshot binds these grants with this epoch's list too.
+        foreach (var session in _byActivity)
+            session.Grant = session.Grant?.BoundTo(_limits.Owners);
         Access.IsSeparated = _limits.Format.SeparatesAuthorities;
         if (!Access.IsSeparated)
             return;
@@ -520,7 +524,7 @@ public sealed class ClientTable
             if (SequenceWindow.TryRead(ref reader, widestWindow) is not { } window || table._sessions.ContainsKey(client))
                 return null;
             var session = table.Open(client, window);
-            if (access is not null && !TryReadGrant(ref reader, session))
+            if (access is not null && !table.TryReadGrant(ref reader, session))
                 return null;
             table._shares?.MarkUsed(session);
         }
@@ -544,11 +548,11 @@ public sealed class ClientTable
         destination.Advance(writer.Length);
     }
 
-    private static bool TryReadGrant(ref CanonicalReader reader, ClientSession session)
+    private bool TryReadGrant(ref CanonicalReader reader, ClientSession session)
     {
         var encoded = reader.Take(reader.UInt16());
         if (!encoded.IsEmpty)
-            session.Grant = ClientGrant.TryDecode(encoded.ToArray());
+            session.Grant = ClientGrant.TryDecode(encoded.ToArray())?.BoundTo(_limits.Owners);
         return !reader.Failed && (encoded.IsEmpty || session.Grant is not null);
     }
 

@@ -28,6 +28,9 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 
     public required ClientAuthorities Authorities { get; set; }
 
+    /// <summary>Decides each grant's <see cref="ClientGrant.Owner"/>. Validity and revocation go by the authority's key.</summary>
+    public OwnerList Owners { get; set; } = OwnerList.Empty;
+
     /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
     public bool IsSeparated { get; set; }
 
@@ -57,13 +60,13 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         ClientId session, ClientGrant? earlier, DateTimeOffset? now, ReadOnlySpan<byte> content, out ClientGrant? grant)
     {
         grant = content.Length is >= SegmentProof.SignatureSize and <= SegmentProof.SignatureSize + ClientGrant.MaxBytes
-            ? ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray())
+            ? ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray())?.BoundTo(Owners)
             : null;
         if (grant is null)
             return "this is no grant";
         if (WhyNot(grant, now) is { } denial)
             return denial;
-        if (IsSeparated && earlier is not null && earlier.Owner != grant.Owner)
+        if (IsSeparated && earlier is not null && earlier.AuthorityKey != grant.AuthorityKey)
             return "the session already uses a grant of another authority";
         if (!grant.IsSigned(chain, verify))
             return "the grant is not signed by the authority that it names, for this chain";
@@ -115,7 +118,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     }
 
     private bool IsRevoked(ClientGrant grant) => _revokedForAll.Contains(grant.ClientKey.Span)
-        || (_revokedBy.TryGetValue(grant.Owner, out var keys) && keys.Contains(grant.ClientKey.Span));
+        || (_revokedBy.TryGetValue(grant.AuthorityKey, out var keys) && keys.Contains(grant.ClientKey.Span));
 
     /// <summary>
     /// Counts an attempt to use a grant. Anyone can use up a limit for the whole block, so separate authorities have one attempt per batch
@@ -153,8 +156,8 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             return denial;
         var grant = session.Grant!;
         var revoked = _revokedForAll;
-        if (IsSeparated && !_revokedBy.TryGetValue(grant.Owner, out revoked))
-            _revokedBy[grant.Owner] = revoked = new RevokedKeys();
+        if (IsSeparated && !_revokedBy.TryGetValue(grant.AuthorityKey, out revoked))
+            _revokedBy[grant.AuthorityKey] = revoked = new RevokedKeys();
         if (IsSeparated && revoked.Count >= MaxRevokedByAuthority && !revoked.Contains(key))
             return $"the authority of {grant.Name} has revoked as many keys as it may: replace the authority's key in a new epoch";
         revoked.Add(key);

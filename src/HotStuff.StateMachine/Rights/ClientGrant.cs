@@ -25,13 +25,18 @@ public sealed record ClientGrant
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private ClientGrant(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
+    private ClientGrant(ReadOnlyMemory<byte> encoded)
+    {
+        Encoded = encoded;
+        OwnerBytes = Authority;
+    }
 
     /// <summary>
-    /// The member to which the client belongs: the <see cref="Authority"/> in lower-case hexadecimal digits. Check ownership against this
-    /// value. It is the only part of a grant that another authority cannot copy.
+    /// The id of the member to which the client belongs, in lower-case hexadecimal digits: normally the member's first authority key. Check
+    /// ownership against this value. No other member can copy it, and it stays the same when the member replaces its key.
     /// </summary>
-    public string Owner => field ??= Convert.ToHexStringLower(Authority.Span);
+    /// <remarks>Only the chain knows the id. Outside a state machine, this is the <see cref="Authority"/>.</remarks>
+    public string Owner { get => field ?? AuthorityKey; private init; }
 
     /// <summary>The client's name. Any authority can issue any name, so it identifies a client only with <see cref="Owner"/>.</summary>
     public required string Name { get; init; }
@@ -53,6 +58,11 @@ public sealed record ClientGrant
 
     /// <summary>The grant as it is signed and sent.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
+
+    /// <summary>The <see cref="Authority"/> in lower-case hexadecimal digits.</summary>
+    internal string AuthorityKey => field ??= Convert.ToHexStringLower(Authority.Span);
+
+    internal ReadOnlyMemory<byte> OwnerBytes { get; private init; }
 
     internal Digest Digest => Digest.Of(Encoded.Span);
 
@@ -136,6 +146,10 @@ public sealed record ClientGrant
             return null;
         }
     }
+
+    /// <summary>This grant with the <see cref="Owner"/> that a list gives its authority.</summary>
+    internal ClientGrant BoundTo(OwnerList owners) =>
+        owners.IdOf(AuthorityKey) is var id && id == Owner ? this : this with { Owner = id, OwnerBytes = Convert.FromHexString(id) };
 
     internal bool IsSigned(ChainId chain, SignatureCheck verify) =>
         verify(Authority.Span, SignedBytes.Grant(chain, Digest.Of(Signed)), Encoded.Span[^SegmentProof.SignatureSize..]);

@@ -63,10 +63,10 @@ public static class RightsCommand
 
     internal static bool Is(ReadOnlySpan<byte> command) => command.StartsWith(Mark);
 
-    /// <summary>The unverified <see cref="ClientGrant.Owner"/> of the grant that a command presents; null for other commands.</summary>
-    internal static string? OwnerClaimedBy(ReadOnlySpan<byte> command) =>
+    /// <summary>The unverified <see cref="ClientGrant.AuthorityKey"/> of a presented grant; null for other commands.</summary>
+    internal static string? KeyClaimedBy(ReadOnlySpan<byte> command) =>
         Is(command) && ContentOf(command) is [Use, .. { Length: > SegmentProof.SignatureSize and <= MaxUseBytes } use]
-            ? ClientGrant.TryDecode(use[SegmentProof.SignatureSize..].ToArray())?.Owner
+            ? ClientGrant.TryDecode(use[SegmentProof.SignatureSize..].ToArray())?.AuthorityKey
             : null;
 
     /// <summary>Strips the prefix. <see cref="Is"/> must hold.</summary>

@@ -85,7 +85,7 @@ public sealed class Change
 }
 
 /// <summary>The client that caused a change. Any authority can issue any name, so only both together identify a client.</summary>
-/// <param name="Authority">The <see cref="ClientGrant.Owner"/> of the client's grant: its authority's key in hexadecimal.</param>
+/// <param name="Authority">The <see cref="ClientGrant.Owner"/> of the client's grant: its member's id in hexadecimal.</param>
 /// <param name="Name">The name in the grant.</param>
 public sealed record ChangeCaller(string Authority, string Name);
 

@@ -114,7 +114,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         CommandStore state)
     {
         byte[] caller = cause == ChangeCause.Client && context.Grant is { } grant
-            ? [.. grant.Authority.Span, .. Encoding.UTF8.GetBytes(grant.Name)]
+            ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)]
             : [];
         // Earlier blocks have committed the other rows of a long migration.
         var hasRows = clock.Phase != VersionPhase.Migrating && TryEncodeRows(state);

@@ -5,7 +5,7 @@ using System.Text;
 namespace HotStuff.Typed;
 
 /// <summary>The owner of a stored response in typed format 2.</summary>
-/// <param name="IdScope">Separates request ids: a digest of the grant's authority and name. Empty on chains without authorities.</param>
+/// <param name="IdScope">Separates request ids: a digest of the grant's owner and name. Empty on chains without authorities.</param>
 /// <param name="Accounts">
 /// The accounts that pay for the response, one after the other. An authority can issue any number of names, so it pays as well as the name.
 /// On chains without authorities, the session pays.
@@ -23,7 +23,7 @@ internal readonly record struct Requester(byte[] IdScope, byte[] Accounts)
             return new Requester([], session);
         }
 
-        var name = SHA256.HashData([.. grant.Authority.Span, .. Encoding.UTF8.GetBytes(grant.Name)])[..AccountBytes];
-        return new Requester(name, [.. grant.Authority.Span[..AccountBytes], .. name]);
+        var name = SHA256.HashData([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)])[..AccountBytes];
+        return new Requester(name, [.. grant.OwnerBytes.Span[..AccountBytes], .. name]);
     }
 }

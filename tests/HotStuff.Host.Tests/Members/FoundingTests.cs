@@ -23,6 +23,9 @@ public sealed class FoundingTests : IDisposable
         ["member less"] = json => json["members"]!.AsArray().RemoveAt(3),
         ["no members"] = json => json.AsObject().Remove("members"),
         ["unknown key"] = json => json["members"]![1]!["note"] = "trust me",
+        ["no owners"] = json => json.AsObject().Remove("owners"),
+        ["owner's id"] = json => json["owners"]![1]!["id"] = Stranger,
+        ["owner's replica"] = json => (json["owners"]![0]!["replicas"]![0], json["owners"]![3]!["replicas"]![0]) = (3, 0),
         ["tiny blocks"] = json => json["limits"]!["maxCommandBytes"] = 0,
     };
 
@@ -65,6 +68,9 @@ public sealed class FoundingTests : IDisposable
     [InlineData("member less", "4 replicas, but 3 member files")]
     [InlineData("no members", "contains no member files")]
     [InlineData("unknown key", "members[1].note is not a known key")]
+    [InlineData("no owners", "the list of owners does not match")]
+    [InlineData("owner's id", "the list of owners does not match")]
+    [InlineData("owner's replica", "does not give alpha its own replica")]
     [InlineData("tiny blocks", "the chain could never be changed")]
     public async Task Every_owner_rejects_a_genesis_file_that_the_assembler_has_changed(string edit, string problem)
     {
@@ -235,7 +241,8 @@ public sealed class FoundingTests : IDisposable
         var file = _owners.FileOf("omega", "epoch-1.json");
 
         var drafted = owners.AddTo(new MemberChanges(), current).Make(current);
-        NextEpoch.Draft(current, drafted.Keys!.Validators, limits: owners.AddTo(current.Limits, current)).Save(file);
+        NextEpoch.DraftWithObservers(
+            current, [], drafted.Keys!.Validators, limits: owners.AddTo(current.Limits, current), owners: owners.AddTo(new OwnerChanges())).Save(file);
         (await _owners.CheckAsync("omega", file)).Succeeded();
 
         var next = NextEpoch.Load(file).Configuration;

@@ -68,8 +68,10 @@ public sealed class MemberCeremonyTests : IDisposable
     private async Task JoinAsync(EpochConfiguration current)
     {
         await _owners.CreateAsync("omega", null, "--signatures", "bls");
-        var drafted = new MemberDraft([Member.Load(_owners.MemberFileOf("omega"))], []).AddTo(new MemberChanges(), current).Make(current);
-        var draft = NextEpoch.Draft(current, drafted.Keys!.Validators, commitments: drafted.Keys.Commitments);
+        var joining = new MemberDraft([Member.Load(_owners.MemberFileOf("omega"))], []);
+        var drafted = joining.AddTo(new MemberChanges(), current).Make(current);
+        var draft = NextEpoch.DraftWithObservers(
+            current, [], drafted.Keys!.Validators, commitments: drafted.Keys.Commitments, owners: joining.AddTo(new OwnerChanges()));
         foreach (var name in Owners.Names.Append("omega"))
             EpochPlan.Of(draft.Configuration, drafted.Renewed, refresh: false).Save(_owners.FileOf(name, "epoch-1.json"));
         var exchange = _owners.FileOf("public", "epoch-1");

@@ -128,7 +128,11 @@ internal sealed class EpochOperations(
         if (declined is not null)
             return declined;
         if (absent.Count > 0)
-            return $"{EpochWarnings.Names(absent)} {EpochSubmission.NotConnected}: start with this file, and wait until it is connected";
+        {
+            return $"{EpochWarnings.Names(absent, new OwnerNames(next.Configuration.Limits.Owners))} {EpochSubmission.NotConnected}: "
+                + "start with this file, and wait until it is connected";
+        }
+
         consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
         return null;
     }

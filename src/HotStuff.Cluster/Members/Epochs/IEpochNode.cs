@@ -12,7 +12,7 @@ internal interface IEpochNode : IOperatedNode
 
     EpochNeighbours Neighbours { get; }
 
-    IReadOnlyList<Founder> Founders => [];
+    IReadOnlyList<UnverifiedMember> Founders => [];
 
     /// <summary>Whether this node was an observer, and has been removed. The validators send it nothing any more.</summary>
     bool IsRemovedObserver => false;

@@ -63,6 +63,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
         ("typedFormat", $"{Limits.TypedFormat}"),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("stateMachine", Limits.StateMachine ?? "not named"),
+        (OwnersFormat.Key, Limits.Owners.IsEmpty ? "none" : $"{OwnersFormat.DigestOf(Limits.Owners)}"),
         ("next", Next?.Digest.ToString() ?? "none"),
     ];
 }

@@ -67,6 +67,10 @@ internal static class EpochFile
         Observers = fields.Has("observers")
             ? [.. fields.Objects("observers", 1, ObserverNodes.Max).Select(one => GenesisFile.DecodeValidator(one, EpochRules.MaxReplica))]
             : [],
+        MemberFiles = fields.Has("memberFiles")
+            ? [.. fields.Objects("memberFiles", 1, OwnersFormat.MaxOwners).Select(UnverifiedMember.Decode)]
+            : [],
+        Vouched = fields.Has("vouched") ? [.. fields.Texts("vouched", OwnersFormat.MaxOwners)] : [],
     }).Normalized();
 
     private static Salvage? DecodeSalvage(JsonFields fields)

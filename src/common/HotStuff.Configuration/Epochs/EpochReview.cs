@@ -12,20 +12,20 @@ internal static class EpochReview
         $"{file}: epoch {next.Configuration.Epoch.Number} with {NodesOf(next.Configuration.Terms)}, digest {next.Digest}";
 
     /// <summary>Such as <c>r0, r1, r2, r3 and the observer r4</c>.</summary>
-    public static string NodesOf(EpochTerms terms) => EpochWarnings.Names(terms.Validators)
-        + (terms.Observers.IsEmpty ? "" : $" and the {EpochWarnings.Observers(terms.Observers)}");
+    public static string NodesOf(EpochTerms terms) => EpochWarnings.Names(terms.Validators, OwnerNames.None)
+        + (terms.Observers.IsEmpty ? "" : $" and the {EpochWarnings.Observers(terms.Observers, OwnerNames.None)}");
 
     /// <summary>Lists the differences. Warnings come last, so that a long list cannot scroll them off the screen.</summary>
-    public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<Founder> founders)
+    public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<UnverifiedMember> founders)
     {
-        var losses = founders.Select(founder => founder.LossIn(current, next)).OfType<string>();
-        // A salvage belongs to one change, so the next one neither keeps nor removes it.
-        var differences = Differences(PlainTerms.Of(current with { Salvage = null }), PlainTerms.Of(next), next);
+        var names = NamesIn(next, founders);
+        var contradictions = OwnerRules.Contradictions(current, next, founders).Select(one => one.Text);
+        var differences = Differences(PlainTerms.Of(current.Lasting()), PlainTerms.Of(next), next, names);
         return
         [
             $"changes from epoch {current.Epoch.Number}:{(differences.Count == 0 ? " none" : "")}",
             .. differences.Select(difference => $"  {difference}"),
-            .. EpochWarnings.Of(current, next).Concat(losses).Select(warning => $"warning: {warning}"),
+            .. EpochWarnings.Of(current, next, names).Concat(contradictions).Select(warning => $"warning: {warning}"),
         ];
     }
 
@@ -34,7 +34,7 @@ internal static class EpochReview
     [
         "all terms:",
         .. PlainTerms.Lines(next).Select(line => $"  {line}"),
-        .. EpochWarnings.OfAllTerms(next).Select(warning => $"warning: {warning}"),
+        .. EpochWarnings.OfAllTerms(next, NamesIn(next, [])).Select(warning => $"warning: {warning}"),
     ];
 
     /// <summary>Why a draft is not the one whose digest the operator named; null if it is, or if none was named.</summary>
@@ -44,13 +44,18 @@ internal static class EpochReview
             : $"its digest is {next.Digest}, not {PlainTerms.Shown(digest)}, so nothing was signed; review the file again";
 
     /// <summary>Names the replicas with a valid approval. A drafter can write any others into the file.</summary>
-    public static string ApprovedBy(NextEpoch next, EpochConfiguration? current, params IEnumerable<ReplicaId> signedHere)
+    public static string ApprovedBy(
+        NextEpoch next, EpochConfiguration? current, IEnumerable<UnverifiedMember> founders, params IEnumerable<ReplicaId> signedHere)
     {
         var approvers = next.ApprovedBy(next.Configuration).Union(current is null ? [] : next.ApprovedBy(current)).Union(signedHere);
-        return $"approved by {string.Join(", ", approvers.Order().Select(replica => $"{replica}").DefaultIfEmpty("nobody"))}";
+        var names = NamesIn(next.Configuration.Terms, founders);
+        return $"approved by {string.Join(", ", approvers.Order().Select(names.Label).DefaultIfEmpty("nobody"))}";
     }
 
-    private static List<string> Differences(IReadOnlyList<Term> before, IReadOnlyList<Term> after, EpochTerms next)
+    public static OwnerNames NamesIn(EpochTerms terms, IEnumerable<UnverifiedMember> founders) =>
+        new(terms.Limits.Owners, UnverifiedMember.AsFounders(founders));
+
+    private static List<string> Differences(IReadOnlyList<Term> before, IReadOnlyList<Term> after, EpochTerms next, OwnerNames names)
     {
         var old = before.ToDictionary(IdentityOf, StringComparer.Ordinal);
         var kept = after.Select(IdentityOf).ToHashSet(StringComparer.Ordinal);
@@ -59,9 +64,9 @@ internal static class EpochReview
         foreach (var term in after.Where(term => term.Key != "epoch"))
         {
             if (!old.TryGetValue(IdentityOf(term), out var was))
-                lines.Add($"added    {term.Name}: {term.Value}");
+                lines.Add($"added    {NameOf(term)}: {term.Value}");
             else if (was.Value != term.Value)
-                lines.Add($"changed  {term.Name}: {was.Value} -> {term.Value}");
+                lines.Add($"changed  {NameOf(term)}: {was.Value} -> {term.Value}");
         }
 
         // Host and identity key say which replica leaves; its other terms would only be noise.
@@ -69,8 +74,12 @@ internal static class EpochReview
             .Where(term => !kept.Contains(IdentityOf(term)))
             .Where(term => term.Replica is not { } replica || members.Contains(replica)
                 || term.Key is "validators.host" or "validators.identityKey")
-            .Select(term => $"removed  {term.Name}: {term.Value}"));
+            .Select(term => $"removed  {NameOf(term)}: {term.Value}"));
         return lines;
+
+        string NameOf(Term term) => term.Replica is { } replica ? names.Label(replica) + term.Name[$"{replica}".Length..]
+            : term.Key == Authority && names.Of(term.Value) is { } owner ? $"{term.Name} of {owner}"
+            : term.Name;
     }
 
     private static string IdentityOf(Term term) => term.Key == Authority ? $"{term.Name} {term.Value}" : term.Name;

@@ -59,7 +59,9 @@ internal static class EpochRules
         }
 
         var expected = Math.Max(current.NextReplica, next.Terms.Nodes.Max(node => node.Replica.Index) + 1);
-        return next.NextReplica == expected ? null : $"nextReplica is {next.NextReplica}, and must be {expected}";
+        return next.NextReplica == expected
+            ? OwnerRules.WhyNot(current.Terms, next.Terms)
+            : $"nextReplica is {next.NextReplica}, and must be {expected}";
     }
 
     /// <exception cref="ConfigurationProblemException">The chain names another state machine.</exception>
@@ -108,7 +110,7 @@ internal static class EpochRules
         return next.Limits != current.Limits || SizeOf(next) > SizeOf(current) ? NoRoom(SizeOf(next) + extraBytes, next.Limits) : null;
 
         static long SizeOf(EpochTerms terms) =>
-            EpochFile.EncodedBytes(terms with { Epoch = new Epoch(1), Protocol = "", Leaders = "", Salvage = null }) + VariableBytes;
+            EpochFile.EncodedBytes(terms.Lasting() with { Epoch = new Epoch(1), Protocol = "", Leaders = "" }) + VariableBytes;
     }
 }
 

@@ -26,8 +26,17 @@ internal sealed record EpochTerms(
     /// <summary>Nodes that follow the chain and never vote, in ascending order. With a threshold scheme they have no share key.</summary>
     public ImmutableArray<Validator> Observers { get; init; } = [];
 
+    /// <summary>The member files of the owners that this epoch adds to the list. The next epoch does not keep them.</summary>
+    public ImmutableArray<UnverifiedMember> MemberFiles { get; init; } = [];
+
+    /// <summary>Owners whose signature this epoch does not need (<see cref="OwnerRules"/>). The next epoch does not keep them.</summary>
+    public ImmutableArray<string> Vouched { get; init; } = [];
+
     /// <summary>The validators, then the observers.</summary>
     public IEnumerable<Validator> Nodes => Validators.Concat(Observers);
+
+    /// <summary>Omits what belongs to one change only.</summary>
+    public EpochTerms Lasting() => this with { Salvage = null, MemberFiles = [], Vouched = [] };
 
     /// <summary>Converts keys to lower case, and shortens IPv6 addresses.</summary>
     public EpochTerms Normalized() => this with

@@ -6,35 +6,42 @@ namespace HotStuff.Configuration;
 /// <summary>Explains the changes of an epoch that shift control, give up data, or cannot be undone.</summary>
 internal static class EpochWarnings
 {
-    public static IEnumerable<string> Of(EpochTerms current, EpochTerms next) =>
+    public static IEnumerable<string> Of(EpochTerms current, EpochTerms next, OwnerNames names) =>
     [
-        .. OfLimits(current, next), .. OfAddresses(current, next), .. OfKeys(current, next), .. OfVotes(current, next),
-        .. OfObservers(current.Observers, next),
-        .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next),
+        .. OfLimits(current, next), .. OfAddresses(current, next, names), .. OfKeys(current, next, names), .. OfVotes(current, next, names),
+        .. OfObservers(current.Observers, next, names),
+        .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next, names),
+        .. OwnerWarnings.Of(current, next, names),
     ];
 
     /// <summary>The warnings for a reader who does not know the current epoch, to whom every observer may be new.</summary>
-    public static IEnumerable<string> OfAllTerms(EpochTerms next) => [.. OfObservers([], next), .. OfItself(next)];
+    public static IEnumerable<string> OfAllTerms(EpochTerms next, OwnerNames names) =>
+        [.. OfObservers([], next, names), .. OfItself(next, names)];
 
-    public static string Names(IEnumerable<Validator> nodes) => string.Join(", ", nodes.Select(node => node.Replica));
+    public static string Names(IEnumerable<Validator> nodes, OwnerNames names) => names.Labels(nodes.Select(node => node.Replica));
 
     /// <summary>Such as <c>observers r4, r5</c>.</summary>
-    public static string Observers(IReadOnlyCollection<Validator> nodes) => $"observer{(nodes.Count == 1 ? "" : "s")} {Names(nodes)}";
+    public static string Observers(IReadOnlyCollection<Validator> nodes, OwnerNames names) =>
+        $"observer{(nodes.Count == 1 ? "" : "s")} {Names(nodes, names)}";
 
-    private static IEnumerable<string> OfObservers(IReadOnlyCollection<Validator> before, EpochTerms next)
+    private static IEnumerable<string> OfObservers(IReadOnlyCollection<Validator> before, EpochTerms next, OwnerNames names)
     {
         if (Missing(next.Observers, before) is [_, ..] added)
-            yield return $"whoever holds the keys of the {Observers(added)} can read the whole state and every command, without a grant";
+        {
+            yield return $"whoever holds the keys of the {Observers(added, names)} can read the whole state and every command, "
+                + "without a grant";
+        }
+
         if (before.Count == 0 && !next.Observers.IsEmpty)
             yield return "binaries that do not support observers can no longer follow the chain, which cannot be undone";
         if (Missing(before, next.Nodes) is [_, ..] removed)
-            yield return $"the {Observers(removed)} can no longer follow the chain";
+            yield return $"the {Observers(removed, names)} can no longer follow the chain";
     }
 
-    private static IEnumerable<string> OfItself(EpochTerms next)
+    private static IEnumerable<string> OfItself(EpochTerms next, OwnerNames names)
     {
         if (next.Nodes.Where(node => !Ascii.IsValid(node.Address.Host)).ToList() is [_, ..] foreign)
-            yield return $"the host of {Names(foreign)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
+            yield return $"the host of {Names(foreign, names)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
         if (next.Salvage is { From: var from, IsExact: var isExact })
         {
             yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number}"
@@ -74,34 +81,37 @@ internal static class EpochWarnings
             yield return "snapshots become more frequent, so the replicas delete old blocks sooner";
     }
 
-    private static IEnumerable<string> OfAddresses(EpochTerms current, EpochTerms next)
+    private static IEnumerable<string> OfAddresses(EpochTerms current, EpochTerms next, OwnerNames names)
     {
         if (Changed(current.Nodes, next.Nodes, (before, after) => before.Address != after.Address) is [_, ..] moved)
-            yield return $"the address of {Names(moved)} changes; whoever controls the new address can cut the replica off";
+            yield return $"the address of {Names(moved, names)} changes; whoever controls the new address can cut the replica off";
     }
 
-    private static IEnumerable<string> OfKeys(EpochTerms current, EpochTerms next)
+    private static IEnumerable<string> OfKeys(EpochTerms current, EpochTerms next, OwnerNames names)
     {
         if (next.Signatures != current.Signatures)
             yield return "the signature scheme changes, and the replicas' key files may not work with the new one";
         if (current.Commitments.FirstOrDefault() != next.Commitments.FirstOrDefault())
             yield return "the group key changes; unless a key ceremony generates it, the drafter can sign for a quorum alone";
         if (Rekeyed(current, next) is [_, ..] rekeyed)
-            yield return $"the keys of {Names(rekeyed)} change; whoever holds the new keys takes over the vote, so ask the owner";
+            yield return $"the keys of {Names(rekeyed, names)} change; whoever holds the new keys takes over the vote, so ask the owner";
         if (current.Commitments.IsEmpty
             && Changed(current.Observers, next.Nodes, (before, after) => before.ShareKey != after.ShareKey) is [_, ..] observers)
-            yield return $"the share key of the {Observers(observers)} changes; whoever holds the new key can vote after a promotion";
+        {
+            yield return $"the share key of the {Observers(observers, names)} changes; "
+                + "whoever holds the new key can vote after a promotion";
+        }
     }
 
-    private static IEnumerable<string> OfVotes(EpochTerms current, EpochTerms next)
+    private static IEnumerable<string> OfVotes(EpochTerms current, EpochTerms next, OwnerNames names)
     {
         var before = Committee.Of(current.Protocol, current.Validators.Length);
         var after = Committee.Of(next.Protocol, next.Validators.Length);
         if (Missing(current.Validators, next.Validators) is [_, ..] leaving)
-            yield return $"the owner of {Names(leaving)} loses the vote, also on later epochs";
+            yield return $"the owner of {Names(leaving, names)} loses the vote, also on later epochs";
         var joining = Missing(next.Validators, current.Validators);
         if (joining.Count > 0)
-            yield return $"whoever holds the keys of {Names(joining)} gains a vote, and can read the whole state";
+            yield return $"whoever holds the keys of {Names(joining, names)} gains a vote, and can read the whole state";
         if (after.MaxFaulty < before.MaxFaulty)
             yield return $"the chain tolerates {after.MaxFaulty} faulty replicas instead of {before.MaxFaulty}";
         var fresh = joining.Count + Rekeyed(current, next).Count;

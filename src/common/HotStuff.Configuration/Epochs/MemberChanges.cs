@@ -78,6 +78,7 @@ internal sealed record MemberChanges
             [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
             [.. rotated.Select(validator => validator.Replica)])
         {
+            Replacements = [.. replaced.Select((old, i) => (old.Replica, NumberOf(i)))],
             ObserverKeys = observerKeys,
             Observers =
             [
@@ -130,6 +131,9 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
 {
     /// <summary>All observers of the next epoch.</summary>
     public required IReadOnlyList<Validator> Observers { get; init; }
+
+    /// <summary>Each replaced validator, and the one that takes its place.</summary>
+    public required IReadOnlyList<(ReplicaId Old, ReplicaId New)> Replacements { get; init; }
 
     public required IReadOnlyList<ReplicaKeys> ObserverKeys { get; init; }
 

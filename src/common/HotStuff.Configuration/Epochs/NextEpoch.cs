@@ -66,7 +66,8 @@ public sealed class NextEpoch
         ProtocolLimits? limits = null,
         int? stateMachineVersion = null,
         IEnumerable<string>? commitments = null,
-        Salvage? salvage = null)
+        Salvage? salvage = null,
+        OwnerChanges? owners = null)
     {
         ArgumentNullException.ThrowIfNull(current);
         var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
@@ -93,7 +94,7 @@ public sealed class NextEpoch
             Commitments = commitments is null ? current.Commitments : [.. commitments],
             Salvage = salvage,
         };
-        return After(current, terms);
+        return After(current, (owners ?? new OwnerChanges()).ApplyTo(terms, current.Terms));
     }
 
     /// <summary>Validates the terms as the successor of an epoch.</summary>
@@ -160,17 +161,20 @@ public sealed class NextEpoch
     public string? Problem(EpochConfiguration current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        if (EpochRules.WhyNot(current, Configuration) is { } problem)
-            return problem;
-        return Missing(current)
-            ?? Missing(Configuration, current)
-            ?? EpochRules.NoRoom(EpochFile.Encode(this, indented: false).Length, current.Limits);
+        // Clients compare this text with the replicas' responses, so it must not depend on anybody's genesis file.
+        return ProblemWith(current, new OwnerNames(Configuration.Limits.Owners));
     }
+
+    internal string? ProblemWith(EpochConfiguration current, OwnerNames names) => EpochRules.WhyNot(current, Configuration)
+        ?? Missing(current, names)
+        ?? Missing(Configuration, names, current)
+        ?? OwnerRules.MissingConsent(current.Terms, Configuration.Terms, node => HasApproved(node, current))
+        ?? EpochRules.NoRoom(EpochFile.Encode(this, indented: false).Length, current.Limits);
 
     /// <summary>
     /// Describes the missing approvals by keys of the next epoch; null if a quorum has approved. Does not need the current epoch.
     /// </summary>
-    internal string? MissingOfItsOwn => Missing(Configuration);
+    internal string? MissingOfItsOwn => Missing(Configuration, new OwnerNames(Configuration.Limits.Owners));
 
     /// <summary>Whether the transition is valid, ignoring approvals.</summary>
     public bool MayFollow(EpochConfiguration current) => EpochRules.WhyNot(current, Configuration) is null;
@@ -246,16 +250,23 @@ public sealed class NextEpoch
         return new NextEpoch(Configuration, [.. approvals.Values.OrderBy(approval => approval.Signer)]);
     }
 
-    private string? Missing(EpochConfiguration configuration, EpochConfiguration? before = null)
+    /// <summary>Unlike a quorum, an owner's consent can come from its observer.</summary>
+    private bool HasApproved(ReplicaId node, EpochConfiguration epoch) =>
+        (epoch.Find(node) is null ? epoch.ObserverIdentities : epoch.Identities) is { } keys
+        && Approvals.Any(approval => approval.Signer == node && keys.Verify(node, Statement, approval.Signature));
+
+    private string? Missing(EpochConfiguration configuration, OwnerNames names, EpochConfiguration? before = null)
     {
         var approved = ApprovedBy(configuration);
         if (approved.Count >= configuration.Committee.Quorum)
             return null;
         var others = configuration.Committee.Members.Except(approved)
-            .Select(replica => before is not null && before.Find(replica) is null ? $"{replica} (new)"
-                : Approvers.Contains(replica) ? $"{replica} (with its other key)"
-                : $"{replica}");
+            .Select(replica => before is not null && before.Find(replica) is null ? Noted(replica, "new")
+                : Approvers.Contains(replica) ? Noted(replica, "with its other key")
+                : names.Label(replica));
         return $"{approved.Count} of {configuration.Committee.Quorum} required approvals with keys of epoch {configuration.Epoch.Number}; "
             + $"missing: {string.Join(", ", others)}";
+
+        string Noted(ReplicaId replica, string note) => $"{replica} ({(names.Of(replica) is { } name ? $"{name}, " : "")}{note})";
     }
 }

@@ -70,6 +70,9 @@ internal static class PlainTerms
         List<JsonNode?> nodes = [.. json["validators"]!.AsArray(), .. json["observers"]?.AsArray() ?? []];
         json.Remove("validators");
         json.Remove("observers");
+        json.Remove(OwnersFormat.Key);
+        json.Remove("memberFiles");
+        json.Remove("vouched");
         List<Term> chain = [.. json.SelectMany(entry => Flatten(entry.Key, entry.Value))];
         chain.RemoveAll(term => term.Key is "clients" or "salvage");
         if (terms.Salvage is { } salvage)
@@ -80,7 +83,7 @@ internal static class PlainTerms
             .. Known.Where(known => known.Absent is not null && !chain.Exists(term => term.Key == known.Path))
                 .Select(known => new Term(known.Path, known.Name, known.Absent!)),
         ]);
-        return [.. InOrder(chain), .. MembersOf(terms), .. nodes.SelectMany(node => ReplicaTermsOf(node!.AsObject()))];
+        return [.. InOrder(chain), .. OwnersOf(terms), .. MembersOf(terms), .. nodes.SelectMany(node => ReplicaTermsOf(node!.AsObject()))];
     }
 
     /// <summary>One line for each term, such as <c>r2 host: gamma.example</c>.</summary>
@@ -128,6 +131,25 @@ internal static class PlainTerms
         limits.Authorities is not null ? "need a grant from an authority"
         : limits.SignedCommands ? "sign their commands, and need no grant"
         : "do not sign their commands";
+
+    private static IEnumerable<Term> OwnersOf(EpochTerms terms)
+    {
+        foreach (var owner in terms.Limits.Owners.All)
+        {
+            var name = Shown(owner.Name);
+            yield return new Term("owners.id", $"id of {name}", Shown(owner.Id));
+            foreach (var (i, key) in owner.Keys.Index())
+                yield return new Term("owners.keys", $"authority key {i + 1} of {name}", Shown(key));
+            if (!owner.Replicas.IsEmpty)
+                yield return new Term("owners.replicas", $"current and former replicas of {name}", string.Join(", ", owner.Replicas));
+        }
+
+        // The files only prove the entries above, so their contents would add nothing.
+        if (!terms.MemberFiles.IsEmpty)
+            yield return new Term("memberFiles", "member files", string.Join(", ", terms.MemberFiles.Select(file => Shown(file.Name))));
+        if (!terms.Vouched.IsEmpty)
+            yield return new Term("vouched", "vouched for", string.Join(", ", terms.Vouched.Select(Shown)));
+    }
 
     private static IEnumerable<Term> MembersOf(EpochTerms terms)
     {

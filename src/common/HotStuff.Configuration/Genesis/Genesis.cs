@@ -62,7 +62,7 @@ public sealed class Genesis
     internal EpochTerms Terms { get; }
 
     /// <summary>Empty unless the file was assembled from member files.</summary>
-    internal IReadOnlyList<Founder> Founders { get; init; } = [];
+    internal IReadOnlyList<UnverifiedMember> Founders { get; init; } = [];
 
     /// <summary>The ends of the epochs that the reader of this file trusts, in order. They are not part of the chain id.</summary>
     internal ImmutableArray<Handover> Handovers { get; private set; } = [];
@@ -97,7 +97,7 @@ public sealed class Genesis
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
 
     /// <summary>The owners' names, from the latest epoch that the caller knows; by default epoch 0.</summary>
-    internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => new((epoch?.Limits ?? Limits).Owners, Founder.AsOwners(Founders));
+    internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => new((epoch?.Limits ?? Limits).Owners, UnverifiedMember.AsFounders(Founders));
 
     /// <summary>A copy with other <see cref="Handovers"/>.</summary>
     internal Genesis Trusting(IEnumerable<Handover> handovers)

@@ -74,6 +74,10 @@ internal static class GenesisFile
             json["salvage"] = Convert.ToHexStringLower(salvage.Encode());
         if (isLater && terms.Limits.History > 0)
             json["history"] = terms.Limits.History;
+        if (!terms.MemberFiles.IsEmpty)
+            json["memberFiles"] = new JsonArray([.. terms.MemberFiles.Select(file => JsonNode.Parse(file.Json))]);
+        if (!terms.Vouched.IsEmpty)
+            json["vouched"] = Texts(terms.Vouched);
         return json;
     }
 
@@ -87,7 +91,7 @@ internal static class GenesisFile
         var handovers = fields.Has(HandoverList.Key) ? HandoverList.Decode(fields) : [];
         var moves = ReplicaMoves.Parse($"{file}: {Addresses}", fields.Has(Addresses) ? fields.Texts(Addresses, MaxAddresses) : []);
         fields.NoOthers();
-        return new Genesis(file, terms) { Founders = [.. members.Select(Founder.Decode)] }.Trusting(handovers).With(moves);
+        return new Genesis(file, terms) { Founders = [.. members.Select(UnverifiedMember.Decode)] }.Trusting(handovers).With(moves);
     }
 
     /// <summary>Decodes the JSON keys that all epochs have, without validating the values.</summary>
@@ -154,6 +158,8 @@ internal static class GenesisFile
             json["clients"] = new JsonObject { ["authorities"] = Texts(authorities.Keys) };
         else if (limits.SignedCommands)
             json["clients"] = OpenToClients;
+        if (!limits.Owners.IsEmpty)
+            json[OwnersFormat.Key] = OwnersFormat.Encode(limits.Owners);
     }
 
     private static ProtocolLimits WithClients(ProtocolLimits limits, JsonFields fields)
@@ -218,6 +224,7 @@ internal static class GenesisFile
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
             StateMachine = terms.OptionalText("stateMachine"),
+            Owners = OwnersFormat.Decode(terms),
             PagedCheckpoints = terms.OptionalText("checkpoints") switch
             {
                 null => false,

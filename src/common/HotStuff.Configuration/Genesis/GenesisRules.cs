@@ -34,6 +34,8 @@ internal static class GenesisRules
         }
 
         CheckObservers(source, terms, keys, endpoints);
+        if (terms.Limits.Owners.All.FirstOrDefault(owner => owner.Replicas.Any(replica => replica.Index >= terms.NextReplica)) is { } early)
+            throw new ConfigurationProblemException($"{source}: owners: {early.Name} has a replica that does not exist yet");
         var quorum = Committee.Of(terms.Protocol, validators.Length).Quorum;
         if (suite.CommitmentProblem(quorum, [.. validators.Select(validator => validator.ShareKey)], terms.Commitments) is { } wrong)
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
@@ -85,6 +87,8 @@ internal static class GenesisRules
         // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
         if (limits is { StorageQuota: not null, TypedFormat: < 3 })
             throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3: add --typed-format 3");
+        if (OwnersFormat.Problem(limits) is { } ambiguous)
+            throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
             CheckOneRound(source, protocol, leaders, signatures);
     }
@@ -159,7 +163,7 @@ internal static class GenesisRules
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
         var size = 128 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
-            + 4 + MachineNames.MaxLength
+            + 4 + MachineNames.MaxLength + 3 + Digest.Size
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
         var buffer = new byte[size];
         var writer = new CanonicalWriter(buffer);
@@ -197,6 +201,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"t{genesis.Limits.TypedFormat}")));
+        if (!genesis.Limits.Owners.IsEmpty)
+            WriteBytes(ref writer, (byte[])[(byte)'o', .. OwnersFormat.DigestOf(genesis.Limits.Owners).ToArray()]);
         if (genesis.Limits.StateMachine is { } machine)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes($"m:{machine}"));
 

@@ -123,6 +123,10 @@ internal sealed class Member
             throw new ConfigurationProblemException($"{source}: the {changed} of {validator.Replica} is not the one that {Name} signed");
         if (Authority is not null && !terms.Observers.Contains(validator) && terms.Limits.Authorities?.Keys.Contains(Authority) != true)
             throw new ConfigurationProblemException($"{source}: the authority of {Name} is not among the chain's authorities");
+        var owners = terms.Limits.Owners;
+        if (!owners.IsEmpty
+            && (owners.Of(validator.Replica)?.Name != Name || (Authority is not null && owners.Of(Authority)?.Name != Name)))
+            throw new ConfigurationProblemException($"{source}: the list of owners does not give {Name} its own replica and authority");
     }
 
     /// <summary>A loopback host would make the other members' replicas connect to ports of their own machines.</summary>

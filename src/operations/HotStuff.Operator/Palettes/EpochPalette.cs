@@ -17,6 +17,10 @@ internal sealed class EpochPalette : ICommandPalette
     private static readonly CommandOption Merged = new(
         "-m", "--merge", FileOperand, "Merges the approvals from another operator's copy of the epoch file");
 
+    /// <summary>Both the drafter and each approver name the owners.</summary>
+    public static CommandOption VouchFor { get; } = new(
+        "-w", "--vouch-for", "NAME,NAME", "The owners that cannot sign their new keys; confirm the digest with them before you approve");
+
     /// <summary>Binds an approval to the review, because the file can be replaced in between.</summary>
     public static CommandOption Reviewed { get; } = new(
         "-g", "--digest", "DIGEST", "Signs only if the file has this digest, which 'epoch review' prints");
@@ -32,7 +36,7 @@ internal sealed class EpochPalette : ICommandPalette
             with { Changes = true },
         Command("review", "Lists everything that the next epoch changes, without signing", On(Review))
             with { Operand = FileOperand, NeedsOperand = true },
-        Command("approve", "Approves the next epoch with the key of this replica", On(ApproveAsync), Merged, Reviewed)
+        Command("approve", "Approves the next epoch with the key of this replica", On(ApproveAsync), Merged, Reviewed, VouchFor)
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
         Command("submit", "Starts the next epoch if enough replicas have approved it", On(SubmitAsync))
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
@@ -116,10 +120,10 @@ internal sealed class EpochPalette : ICommandPalette
         return CommandResult.Lines(Describe(file, Load(file, current), current, node.Founders));
     }
 
-    private static string[] Describe(string file, NextEpoch next, EpochConfiguration current, IReadOnlyList<Founder> founders) =>
+    private static string[] Describe(string file, NextEpoch next, EpochConfiguration current, IReadOnlyList<UnverifiedMember> founders) =>
     [
         EpochReview.Headline(file, next),
-        EpochReview.ApprovedBy(next, current),
+        EpochReview.ApprovedBy(next, current, founders),
         .. EpochReview.Changes(current.Terms, next.Configuration.Terms, founders),
     ];
 
@@ -130,6 +134,9 @@ internal sealed class EpochPalette : ICommandPalette
         var next = Load(file, current);
         if (EpochReview.WhyNotReviewed(next, arguments.Text(Reviewed)) is { } swapped)
             throw new CommandProblemException($"{file}: {swapped}");
+        var vouchedFor = HostNames.Split(arguments.Text(VouchFor) ?? "");
+        if (OwnerRules.WhyNotApprove(current.Terms, next.Configuration.Terms, node.Founders, vouchedFor) is { } unproven)
+            throw new CommandProblemException($"{file}: {unproven}");
         if (await SalvageChoice.WhyNotApproveAsync(next, node.Replicas.Time.GetUtcNow(), node.Replicas, cancellation) is { } far)
             throw new CommandProblemException($"{file}: {far}");
         if (arguments.Text(Merged) is { } other)
@@ -142,7 +149,8 @@ internal sealed class EpochPalette : ICommandPalette
             : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
             [.. made, .. Describe(file, next, current, node.Founders)],
-            next.Problem(current) ?? "no approval is missing: 'epoch submit' starts the epoch");
+            next.ProblemWith(current, EpochReview.NamesIn(terms.Terms, node.Founders))
+                ?? "no approval is missing: 'epoch submit' starts the epoch");
     }
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
@@ -194,7 +202,7 @@ internal static class EpochDraft
     private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Promoted, Protocol, Leaders, Version];
 
     public static CommandOption[] Options { get; } =
-        [Replaced, Added, Removed, Rotated, AsObservers, Promoted, Hosts, BasePort, Protocol, Leaders, Version, Out];
+        [Replaced, Added, Removed, Rotated, AsObservers, Promoted, Hosts, BasePort, Protocol, Leaders, Version, EpochPalette.VouchFor, Out];
 
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>
     /// <exception cref="ConfigurationProblemException">A change is not possible, or a file cannot be written.</exception>
@@ -222,6 +230,7 @@ internal static class EpochDraft
         };
         int? version = arguments.Has(Version) ? arguments.Number(Version, 0, 1, int.MaxValue) : null;
         var drafted = changes.Make(current);
+        var vouchedFor = HostNames.Split(arguments.Text(EpochPalette.VouchFor) ?? "");
         var next = NextEpoch.DraftWithObservers(
             current,
             drafted.Observers,
@@ -229,9 +238,11 @@ internal static class EpochDraft
             arguments.Text(Protocol),
             arguments.Text(Leaders),
             stateMachineVersion: version,
-            commitments: drafted.Keys?.Commitments);
+            commitments: drafted.Keys?.Commitments,
+            owners: new OwnerChanges { Replacements = drafted.Replacements, VouchedFor = vouchedFor });
         await RequireCurrentAsync(node, current, cancellation);
-        return CommandResult.Lines([.. drafted.Save(file, next), .. EpochReview.Changes(current.Terms, next.Configuration.Terms)]);
+        return CommandResult.Lines(
+            [.. drafted.Save(file, next), .. EpochReview.Changes(current.Terms, next.Configuration.Terms, node.Founders)]);
     }
 
     /// <summary>A replica that has missed an epoch change would draft an epoch that has already begun.</summary>

@@ -27,6 +27,8 @@ internal sealed class Operator
         var plan = world.Plan;
         _authority = plan.HasAuthorities ? NewClientKey(process) : null;
         var limits = plan.Limits with { Authorities = _authority is null ? null : new ClientAuthorities([$"{_authority}"]) };
+        if (_authority is not null && plan.Tactics.HasFlag(Tactics.Takeover))
+            limits = limits with { Owners = Takeover.OwnersOf(plan, $"{_authority}") };
         (Genesis, _founders) = KeyGenerator.Generate(
             "simulated", plan.Replicas, limits.SignedCommands, AddressOf, limits, plan.Protocol, plan.Leaders, plan.Signatures,
             process.RandomBytes);
@@ -116,7 +118,7 @@ internal sealed class Operator
     private Task<ChainStatus> AskStatusAsync() =>
         HotStuffClient.AskStatusAsync(_world.OptionsOf(_process), includeDigest: false, AnswerBound);
 
-    private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms);
+    private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms, OwnerNames.None);
 
     private static ClientKey NewClientKey(SimulatedProcess process) => new(Signatures.Ed25519Keys.Import(process.RandomBytes(32)));
 
@@ -144,14 +146,25 @@ internal sealed class Operator
     public static Validator Describe(ReplicaSigner keys) =>
         new(keys.Replica, keys.IdentityKey, keys.ShareKey, AddressOf(keys.Replica.Index));
 
+    /// <summary>Adds the approvals of all other validators of both epochs.</summary>
+    public NextEpoch ApprovedWithout(ReplicaId? absent, NextEpoch next)
+    {
+        foreach (var validator in Current.Validators.Union(next.Configuration.Validators).Where(one => one.Replica != absent))
+            next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
+        return next;
+    }
+
     /// <summary>Collects the approvals of all but a hostile member, and proposes the epoch until it has begun.</summary>
     public async Task ChangeAsync(string what, NextEpoch next)
     {
         if (_world.Member is { } member)
+        {
             await member.Drafts.ActAloneAsync();
-        var owners = Current.Validators.Union(next.Configuration.Validators);
-        foreach (var validator in owners.Where(one => one.Replica != _world.Member?.Node.Id))
-            next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
+            if (!Current.Limits.Owners.IsEmpty)
+                await member.Takeover.AttemptAsync(next);
+        }
+
+        next = ApprovedWithout(_world.Member?.Node.Id, next);
         var epoch = next.Configuration.Epoch;
         _world.Note($"the operators propose epoch {epoch.Number}: {what}");
         _epochs.Add(next.Configuration);

@@ -12,6 +12,8 @@ internal sealed class HostileMember(NodeWorld world, SimulatedNode node, Dice di
 
     public HostileDrafts Drafts => field ??= new HostileDrafts(world, node, _process);
 
+    public Takeover Takeover => field ??= new Takeover(world, _process);
+
     public HostileCopies Copies { get; } = new(world, node);
 
     public bool StartsWithOldDisk => Uses(Tactics.OldDisk);

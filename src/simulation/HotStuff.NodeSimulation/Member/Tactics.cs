@@ -30,5 +30,8 @@ internal enum Tactics
     /// <summary>Asks the other owners to approve extreme limits, or a salvage with an extreme view.</summary>
     ExtremeDrafts = 128,
 
-    All = 255,
+    /// <summary>On a chain with authorities, tries a <see cref="NodeSimulation.Takeover"/> with every epoch.</summary>
+    Takeover = 256,
+
+    All = 511,
 }

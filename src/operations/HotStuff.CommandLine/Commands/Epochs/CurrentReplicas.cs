@@ -62,10 +62,13 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
 
     /// <summary>Queries the current replicas.</summary>
     /// <exception cref="ProblemException">No current replica responds, or the current epoch cannot be verified.</exception>
-    public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken)
+    public Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken) =>
+        AskAsync(Read(arguments), cancellationToken);
+
+    /// <inheritdoc cref="AskAsync(ParseResult, CancellationToken)"/>
+    public static async Task<ChainStatus> AskAsync(ClientOptions options, CancellationToken cancellationToken)
     {
-        var options = Read(arguments) with { AsksForPendingEpoch = true };
-        var status = await AskAsync(options, includeEvidence: false, cancellationToken);
+        var status = await AskAsync(options with { AsksForPendingEpoch = true }, includeEvidence: false, cancellationToken);
         return status.Replicas.Any(replica => replica is not null) ? status : throw NoAnswer();
     }
 }

@@ -23,6 +23,9 @@ internal sealed class EpochApproveCommand : HostCommand
     private readonly Option<string?> _digest = NewOption.OptionalText(
         "--digest", "Signs, without asking, only if the file has this digest, which epoch review prints", "DIGEST");
 
+    private readonly Option<string?> _vouchFor = NewOption.OptionalText(
+        "--vouch-for", "The owners that cannot sign their new keys, and with which you have confirmed the digest", "NAME,NAME");
+
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
 
@@ -30,7 +33,7 @@ internal sealed class EpochApproveCommand : HostCommand
         : base("approve", "Lists everything that the next epoch changes, and signs it with replica keys. At a terminal, asks first.")
     {
         Add(_file);
-        Add(_keys, _merge, _digest, _yes);
+        Add(_keys, _merge, _digest, _vouchFor, _yes);
         _current.AddTo(this);
     }
 
@@ -56,6 +59,10 @@ internal sealed class EpochApproveCommand : HostCommand
         var genesis = _current.IsGiven(arguments) ? null : GenesisBeside(arguments.GetRequiredValue(_keys), next);
         var chain = _current.IsGiven(arguments) || genesis is not null ? _current.Read(arguments, genesis) : null;
         var current = await ShowAsync(chain, _current.IsGiven(arguments), file, next, cancellationToken);
+        var founders = chain?.Genesis.Founders ?? [];
+        var vouchedFor = HostNames.Split(arguments.GetValue(_vouchFor) ?? "");
+        if (OwnerRules.WhyNotApprove(current?.Terms, next.Configuration.Terms, founders, vouchedFor) is { } unproven)
+            throw new ProblemException($"{file}: {unproven}");
         var replicas = chain is null ? null : new EpochReplicas(chain, CurrentReplicas.AnswerBound);
         if (await SalvageChoice.WhyNotApproveAsync(next, TimeProvider.System.GetUtcNow(), replicas, cancellationToken) is { } far)
             throw new ProblemException($"{file}: {far}");
@@ -74,8 +81,9 @@ internal sealed class EpochApproveCommand : HostCommand
         }
 
         next.Save(file);
-        Console.Out.WriteLine(EpochReview.ApprovedBy(next, current, keys.Select(key => key.Own.Replica)));
-        if ((current is null ? next.MissingOfItsOwn : next.Problem(current)) is { } missing)
+        Console.Out.WriteLine(EpochReview.ApprovedBy(next, current, founders, keys.Select(key => key.Own.Replica)));
+        var names = EpochReview.NamesIn(next.Configuration.Terms, founders);
+        if ((current is null ? next.MissingOfItsOwn : next.ProblemWith(current, names)) is { } missing)
             Console.Out.WriteLine(missing);
         return ExitCode.Ok;
     }

@@ -55,6 +55,7 @@ internal sealed class EpochDraftCommand : HostCommand
     private readonly HsmOption _hsm = new("the keys of --rotate, --replace and --add");
     private readonly MoveOption _moves = new();
     private readonly MemberOptions _owners = new();
+    private readonly OwnerOptions _identities = new();
     private readonly LimitOptions _limits = new();
     private readonly Option<string?> _out = DraftFile.Option("; new keys are written next to it");
 
@@ -64,6 +65,7 @@ internal sealed class EpochDraftCommand : HostCommand
         _current.AddTo(this);
         Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
         Add(_hsm.Option);
+        Add([.. _identities.Changes, _identities.VouchFor]);
         Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);
     }
@@ -76,6 +78,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "hotstuff epoch draft --genesis genesis.json --add 1 --as-observers --hosts audit.example",
         "hotstuff epoch draft --genesis genesis.json --promote 4 --remove 3",
         "hotstuff epoch draft --genesis genesis.json --rotate 2",
+        "hotstuff epoch draft --genesis genesis.json --replace-authority alpha=KEY",
         "hotstuff epoch draft --genesis genesis.json --move 2=g.example",
         "hotstuff epoch draft --genesis genesis.json --state-machine-version 2",
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example --distributed",
@@ -85,23 +88,14 @@ internal sealed class EpochDraftCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var changes = new MemberChanges
-        {
-            Replaced = arguments.GetValue(_replace),
-            Added = arguments.GetValue(_add) ?? 0,
-            Removed = arguments.GetValue(_remove),
-            Rotated = arguments.GetValue(_rotate),
-            Promoted = arguments.GetValue(_promote),
-            AddsObservers = arguments.GetValue(_asObservers),
-            Hosts = arguments.GetValue(_hosts),
-            BasePort = arguments.GetValue(_basePort),
-            Token = _hsm.Read(arguments),
-        };
+        var changes = ReadMemberChanges(arguments);
         CheckChanges(arguments);
         changes.RequireNamedOnce();
         var owners = _owners.Read(arguments) with { JoinAsObservers = changes.AddsObservers };
         var moves = _moves.Read(arguments);
-        var status = await _current.AskAsync(arguments, cancellationToken);
+        var identities = owners.AddTo(_identities.Read(arguments));
+        var chain = _current.Read(arguments);
+        var status = await CurrentReplicas.AskAsync(chain, cancellationToken);
         if (status.WhyUnconfirmed is { } doubt)
             throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
         var current = status.Configuration;
@@ -129,7 +123,8 @@ internal sealed class EpochDraftCommand : HostCommand
             arguments.GetValue(_leaders),
             owners.AddTo(_limits.ReadNext(arguments, current.Limits), current),
             arguments.GetValue(_version),
-            members?.Commitments);
+            members?.Commitments,
+            owners: identities with { Founders = chain.Genesis.Founders, Replacements = drafted.Replacements });
         next = moves.ListIn(next, current);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
@@ -138,11 +133,24 @@ internal sealed class EpochDraftCommand : HostCommand
             SavePlan(file, plan, drafted, current);
         else
             Console.Out.WriteLine(string.Join(Environment.NewLine, drafted.Save(file, next)));
-        Terminal.Lines(EpochReview.Changes(current.Terms, plan?.Terms ?? next.Configuration.Terms));
+        Terminal.Lines(EpochReview.Changes(current.Terms, plan?.Terms ?? next.Configuration.Terms, chain.Genesis.Founders));
         foreach (var line in owners.Describe(file, current, next.Configuration))
             Console.Out.WriteLine(line);
         return ExitCode.Ok;
     }
+
+    private MemberChanges ReadMemberChanges(ParseResult arguments) => new()
+    {
+        Replaced = arguments.GetValue(_replace),
+        Added = arguments.GetValue(_add) ?? 0,
+        Removed = arguments.GetValue(_remove),
+        Rotated = arguments.GetValue(_rotate),
+        Promoted = arguments.GetValue(_promote),
+        AddsObservers = arguments.GetValue(_asObservers),
+        Hosts = arguments.GetValue(_hosts),
+        BasePort = arguments.GetValue(_basePort),
+        Token = _hsm.Read(arguments),
+    };
 
     private static void SavePlan(string file, EpochPlan plan, DraftedMembers drafted, EpochConfiguration current)
     {
@@ -166,7 +174,8 @@ internal sealed class EpochDraftCommand : HostCommand
     private void CheckChanges(ParseResult arguments)
     {
         Option[] members = [_replace, _add, _remove, _rotate, _promote, .. _owners.All];
-        Option[] changes = [.. members, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
+        Option[] changes =
+            [.. members, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All, .. _identities.Changes];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
         if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)

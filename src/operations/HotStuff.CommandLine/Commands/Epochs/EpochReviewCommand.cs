@@ -25,7 +25,7 @@ internal sealed class EpochReviewCommand : HostCommand
         var previous = await PreviousEpoch.FindAsync(_current.Read(arguments), file, next, cancellationToken);
         var current = previous.Configuration ?? throw new ProblemException(previous.WhyUnknown);
         Console.Out.WriteLine(EpochReview.Headline(Printable.Of(file), next));
-        Console.Out.WriteLine(EpochReview.ApprovedBy(next, current));
+        Console.Out.WriteLine(EpochReview.ApprovedBy(next, current, previous.Founders));
         Terminal.Lines(EpochReview.Changes(current.Terms, next.Configuration.Terms, previous.Founders));
         return ExitCode.Ok;
     }

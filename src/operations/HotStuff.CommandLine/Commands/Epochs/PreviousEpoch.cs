@@ -13,7 +13,7 @@ namespace HotStuff.CommandLine;
 internal sealed record PreviousEpoch(EpochConfiguration? Configuration, string WhyUnknown = "")
 {
     /// <summary>The owners that the reviewer's genesis file names.</summary>
-    public IReadOnlyList<Founder> Founders { get; private init; } = [];
+    public IReadOnlyList<UnverifiedMember> Founders { get; private init; } = [];
 
     /// <summary>Contacts the replicas only if the genesis file does not describe the epoch.</summary>
     /// <exception cref="ProblemException">The draft cannot follow the epoch.</exception>

@@ -43,6 +43,7 @@ internal sealed class ChainOffer
     {
         Member[] founders = [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
         var validators = founders.Select((member, i) => member.As(new ReplicaId(i)));
+        limits = limits with { Owners = OwnersOf(founders, limits) };
         return Of(source, new EpochTerms(chain, protocol, leaders, founders[0].Signatures, limits, [.. validators], []), founders);
     }
 
@@ -88,6 +89,10 @@ internal sealed class ChainOffer
     private static bool LacksShareKeys(EpochTerms terms) =>
         terms.Signatures == CeremonyTerms.Signatures && terms.Validators.All(validator => validator.ShareKey.Length == 0);
 
+    // A chain with an older typed format is meant for older binaries, which reject the list.
+    private static OwnerList OwnersOf(IEnumerable<Member> founders, ProtocolLimits limits) =>
+        limits.TypedFormat < 3 ? OwnerList.Empty : new OwnerList(UnverifiedMember.AsFounders(founders.Select(UnverifiedMember.Of)));
+
     private static void CheckFounders(string source, EpochTerms terms, IReadOnlyList<Member> founders)
     {
         if (founders.Count != terms.Validators.Length)
@@ -101,6 +106,9 @@ internal sealed class ChainOffer
             member.RequireUnchanged(source, terms, validator);
             member.RequireReachableFrom(terms.Validators);
         }
+
+        if (!terms.Limits.Owners.Equals(OwnersOf(founders, terms.Limits)))
+            throw new ConfigurationProblemException($"{source}: the list of owners does not match the member files");
 
         // No epoch could repair these two.
         if (!terms.Limits.SignedCommands)

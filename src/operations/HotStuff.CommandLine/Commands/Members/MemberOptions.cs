@@ -48,7 +48,9 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
         var removed = HostNames.Split(changes.Removed ?? "").ToList();
         foreach (var member in Leaving)
         {
-            if (ReplicaOf(member, current) is { } replica)
+            if (Listed(member, current) is { } owner)
+                removed.AddRange(owner.Replicas.Where(one => current.FindNode(one) is not null).Select(one => $"{one.Index}"));
+            else if (ReplicaOf(member, current) is { } replica)
                 removed.Add($"{replica.Index}");
             else if (changes.Removed is null)
                 throw ProblemException.Usage($"no replica has the key of {member.Name}; if it has new keys, add --remove with its number");
@@ -73,18 +75,22 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
         }
 
         // A leaving member could sign a new file with a decoy, so that its real authority stays.
-        if (Leaving.Where(member => !Observes(member, current))
+        if (Leaving.Where(member => !Observes(member, current) && Listed(member, current) is null)
             .FirstOrDefault(member => member.Authority is { } key && !authorities.Keys.Contains(key)) is { } decoy)
             throw ProblemException.Usage($"the chain lacks the authority in the file of {decoy.Name}; use the file with which it joined");
-        var keys = authorities.Keys.Except(AuthoritiesOf(Leaving)).Concat(AuthoritiesOf(Voting));
+        var keys = authorities.Keys.Except(Leaving.Select(member => AuthorityOf(member, current)))
+            .Concat(Voting.Select(member => Observes(member, current) ? AuthorityOf(member, current) : member.Authority))
+            .OfType<string>();
         return limits with { Authorities = PublicKeys.ReadAuthorities("the next epoch's list of authorities", string.Join(',', keys)) };
     }
+
+    public OwnerChanges AddTo(OwnerChanges changes) => changes with { Joining = [.. Joining.Select(UnverifiedMember.Of)] };
 
     /// <summary>Says which replicas the member files stand for, and what their owners do next.</summary>
     public IEnumerable<string> Describe(string file, EpochConfiguration current, EpochConfiguration next) =>
     [
-        .. Leaving.Select(member =>
-            $"{member.Name} leaves{(current.Limits.Authorities?.Keys.Contains(member.Authority!) == true ? " with its authority" : "")}"),
+        .. Leaving.Select(member => $"{Listed(member, current)?.Name ?? member.Name} leaves"
+            + (current.Limits.Authorities?.Keys.Contains(AuthorityOf(member, current)!) == true ? " with its authority" : "")),
         .. Joining.Select(member => Observes(member, current)
             ? $"{member.Name} becomes a validator with {ReplicaOf(member, next)}"
             : $"{member.Name} joins with {(JoinAsObservers ? "the observer " : "")}{ReplicaOf(member, next)}, and runs: "
@@ -92,8 +98,12 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
                 + (NeedsCeremony(current) && !JoinAsObservers ? " --exchange DIR" : "")),
     ];
 
-    private static IEnumerable<string> AuthoritiesOf(IEnumerable<Member> members) =>
-        members.Select(member => member.Authority).OfType<string>();
+    /// <summary>Finds an owner by the keys that signed any of its files. The name in a file proves nothing.</summary>
+    private static ListedOwner? Listed(Member member, EpochConfiguration epoch) => ReplicaOf(member, epoch) is { } replica
+        ? epoch.Limits.Owners.Of(replica)
+        : epoch.Limits.Owners.Of(member.Authority ?? member.IdentityKey);
+
+    private static string? AuthorityOf(Member member, EpochConfiguration epoch) => Listed(member, epoch)?.Authority ?? member.Authority;
 
     private static ReplicaId? ReplicaOf(Member member, EpochConfiguration epoch) =>
         epoch.Terms.Nodes.FirstOrDefault(node => node.IdentityKey == member.IdentityKey)?.Replica;

@@ -5,6 +5,8 @@ namespace HotStuff.CommandLine;
 /// <summary>Describes a <see cref="ChainOffer"/> to one of its members: all terms with their owners, and what deserves attention.</summary>
 internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 {
+    private readonly OwnerNames _names = EpochReview.NamesIn(offer.Terms, offer.Founders.Select(UnverifiedMember.Of));
+
     public IEnumerable<string> Lines() => [.. Terms(), .. Members(), .. Warnings().Select(warning => $"warning: {warning}")];
 
     private bool IsObserver => offer.Terms.Observers.Any(observer => observer.Replica == own);
@@ -14,14 +16,14 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
         foreach (var term in PlainTerms.Of(offer.Terms))
         {
             if (term is { Key: "validators.host", Replica: { } replica } && OwnerOf(replica) is { } owner)
-                yield return $"  {replica} owner: {NameOf(owner)}";
+                yield return $"  {replica} owner: {owner}";
             var holder = term.Key == "clients.authorities" ? HolderOf(term.Value) : null;
-            yield return $"  {term.Name}: {term.Value}{(holder is null ? "" : $", of {NameOf(holder)}")}";
+            yield return $"  {term.Name}: {term.Value}{(holder is null ? "" : $", of {holder}")}";
         }
     }
 
     private IEnumerable<string> Members() => offer.IsGenesis
-        ? [$"members: {string.Join(", ", offer.Founders.Select((member, i) => $"{NameOf(member)} with r{i} on {member.Address.Host}"))}"]
+        ? [$"members: {string.Join(", ", offer.Founders.Select((one, i) => $"{OwnerOf(new(i))} with r{i} on {one.Address.Host}"))}"]
         : [$"your {(IsObserver ? "observer, which never votes" : "replica")}: {own} on {reader.Address.Host}"];
 
     private IEnumerable<string> Warnings()
@@ -36,7 +38,7 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
         }
 
         if (terms.Observers.Where(observer => observer.Replica != own).ToList() is [_, ..] others)
-            yield return $"the {EpochWarnings.Observers(others)} can read the whole state and every command, without a grant";
+            yield return $"the {EpochWarnings.Observers(others, _names)} can read the whole state and every command, without a grant";
         if (terms.Limits.Authorities is not { } authorities)
         {
             yield return "the chain has no authorities, so anybody who can reach it may read and write everything; this cannot be changed";
@@ -45,14 +47,12 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 
         if (reader.Authority is null || !authorities.Keys.Contains(reader.Authority))
             yield return "you have no authority, so your clients depend on grants from others";
-        // An epoch file does not say whose the other authorities are.
-        foreach (var key in authorities.Keys.Where(key => offer.IsGenesis && HolderOf(key) is null))
+        // Without a list of owners, an epoch file does not say whose the other authorities are.
+        foreach (var key in authorities.Keys.Where(key => _names.All.Count > 0 && HolderOf(key) is null))
             yield return $"the authority {key} belongs to no member, and its holder can give clients every right";
     }
 
-    private Member? OwnerOf(ReplicaId replica) => replica == own ? reader : offer.Founders.ElementAtOrDefault(replica.Index);
+    private string? OwnerOf(ReplicaId replica) => replica == own ? $"{reader.Name} (you)" : _names.Of(replica);
 
-    private Member? HolderOf(string authority) => offer.Founders.Prepend(reader).FirstOrDefault(member => member.Authority == authority);
-
-    private string NameOf(Member member) => member.IdentityKey == reader.IdentityKey ? $"{member.Name} (you)" : member.Name;
+    private string? HolderOf(string authority) => authority == reader.Authority ? OwnerOf(own) : _names.Of(authority);
 }

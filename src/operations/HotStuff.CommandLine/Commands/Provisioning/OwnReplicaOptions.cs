@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -35,7 +34,7 @@ internal sealed class OwnReplicaOptions
         var keyFile = arguments.GetValue(_key)
             ?? throw ProblemException.Usage($"{_key.Name} is missing; {_genesis.Name} needs the key file that hotstuff member check wrote");
         var genesis = Genesis.Load(genesisFile);
-        var members = genesis.Founders.Select(one => Member.Decode(JsonFields.Parse(genesisFile, Encoding.UTF8.GetBytes(one.Json))));
+        var members = genesis.Founders.Select(one => one.Verify(genesisFile));
         var founding = ChainOffer.Of(genesisFile, genesis.Terms, [.. members]);
         if (arguments.IsGiven(_fingerprints) && !(genesis.Moves.IsEmpty && genesis.Handovers.IsEmpty))
             throw ProblemException.Usage($"{genesisFile} has new addresses or later epochs, which {_fingerprints.Name} cannot confirm");

@@ -1,0 +1,65 @@
+using HotStuff.Client;
+using HotStuff.Configuration;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>
+/// A hostile member edits the owners' drafts to take another owner's identity. All but the victim approve without reading the review.
+/// </summary>
+internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
+{
+    private const string Victim = "victim";
+
+    private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Lists the clients' authority for an honest founder. Its id differs from that key, as after a replacement, so a replica diverges if a
+    /// restart, a snapshot or a restore confuses the two.
+    /// </summary>
+    public static OwnerList OwnersOf(NodePlan plan, string authority)
+    {
+        var id = $"{Digest.Of(Convert.FromHexString(authority))}";
+        var replica = new ReplicaId(Enumerable.Range(0, plan.Replicas).Except(plan.Victims).First());
+        return new OwnerList([new ListedOwner(id, Victim, [id, authority], [replica])]);
+    }
+
+    /// <summary>Submits each forgery of a draft, such as a salvage or a move, before the owners submit the draft itself.</summary>
+    public Task AttemptAsync(NextEpoch wanted) => process.Run(async () =>
+    {
+        var current = world.Operator.Current;
+        var victim = current.Limits.Owners.Named(Victim)!;
+        var replica = victim.Replicas[0];
+        using var own = world.Operator.NewKeys(replica);
+        foreach (var (what, terms) in Forgeries(wanted.Configuration.Terms, victim, own))
+        {
+            if (OwnerRules.WhyNotApprove(current.Terms, terms, founders: [], vouchedFor: []) is not null)
+            {
+                world.Count("takeovers not signed");
+                continue;
+            }
+
+            var draft = world.Operator.ApprovedWithout(replica, new NextEpoch(EpochConfiguration.Create(what, terms), [])).Approve(own);
+            var answers = await HotStuffClient.ProposeEpochAsync(world.OptionsOf(process), draft, AnswerBound);
+            foreach (var answer in answers.Where(one => one.IsReached && !world.Plan.Victims.Contains(one.Replica.Index)))
+            {
+                if (answer.Problem is null)
+                    world.Fail(Checks.Rights, $"{answer.Replica} accepts a draft that {what}, without the approval of {replica}");
+                world.Count("takeovers rejected");
+            }
+        }
+    });
+
+    private static IEnumerable<(string What, EpochTerms Terms)> Forgeries(EpochTerms terms, ListedOwner victim, ReplicaSigner own)
+    {
+        var owners = terms.Limits.Owners.With(victim with { Keys = victim.Keys.Add(own.IdentityKey) });
+        var replaced = terms with { Limits = terms.Limits with { Owners = owners, Authorities = new([own.IdentityKey]) } };
+        yield return ("replaces an owner's authority", replaced);
+        yield return ("vouches for a new authority", replaced with { Vouched = [Victim] });
+        yield return ("drops the list of owners", terms with { Limits = terms.Limits with { Owners = OwnerList.Empty } });
+        if (terms.Validators.FirstOrDefault(validator => validator.Replica == own.Replica) is { } seat)
+        {
+            var taken = terms.Validators.Replace(seat, seat with { IdentityKey = own.IdentityKey });
+            yield return ("replaces the key with which an owner consents", terms with { Validators = taken });
+        }
+    }
+}
