@@ -145,6 +145,17 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
+    public async Task A_draft_that_vouches_for_an_owner_is_signed_only_if_the_operator_names_that_owner()
+    {
+        var terms = NextEpoch.Draft(Current).Configuration.Terms;
+        var limits = terms.Limits with { Owners = new([new ListedOwner(new string('a', 64), "alpha", [], [new(1)])]) };
+        Save(NextEpoch.After(Current, terms with { Limits = limits, Vouched = ["alpha"] }));
+
+        Assert.EndsWith("add --vouch-for alpha", await ProblemAsync("epoch approve epoch-1.json"), StringComparison.Ordinal);
+        Assert.Contains("approved by r1 (alpha)", await LinesAsync("epoch approve epoch-1.json --vouch-for alpha"));
+    }
+
+    [Fact]
     public async Task A_draft_for_a_distant_epoch_is_not_compared_with_the_current_one()
     {
         Save(NextEpoch.Draft(Draft("chained").Configuration, protocol: "hotstuff2"));

@@ -38,7 +38,10 @@ public sealed class EventStoreTests
     public async Task Rights_scope_and_owner_decide_who_reads_and_writes_a_space(
         string authority, ClientRights rights, string scope, string space, bool reads, bool writes)
     {
-        var client = new InMemoryClient(new EventStore()).As(authority, rights: rights, scope: scope);
+        var chain = new InMemoryClient(new EventStore());
+        // A space is named after the member's id, whatever its current key.
+        chain.ReplaceAuthority("mine");
+        var client = chain.As(authority, rights: rights, scope: scope);
         space = space.Replace("KEY", TestAuthorities.OwnerOf("mine"), StringComparison.Ordinal);
         foreach (var operation in Enum.GetValues<EventOperation>())
         {

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Crypto;
 using HotStuff.TestKit;
 using HotStuff.Typed;
 using Settlement;
@@ -24,6 +25,23 @@ public sealed class SettlementTests
 
         Assert.Equal(new Position(Alpha, Beta, Cents: -70), Assert.Single(await As("alpha").ReadAsync(new GetPositions())));
         Assert.Equal(new Position(Beta, Alpha, Cents: 70, LimitCents: 100), Assert.Single(await As("beta").ReadAsync(new GetPositions())));
+    }
+
+    [Fact]
+    public async Task A_company_keeps_its_debt_its_request_ids_and_its_changes_when_it_replaces_its_key()
+    {
+        var stolen = As("alpha");
+        await As("beta").SendAsync(new SetLimit(Alpha, 100));
+        var payment = await stolen.SendAsync(new Pay(Beta, 25), "invoice-1");
+
+        _chain.ReplaceAuthority("alpha");
+        await As("alpha").SendAsync(new SetLimit(Beta, 7));
+        _chain.ReplaceAuthority("alpha");
+
+        Assert.Equal(payment, await As("alpha").SendAsync(new Pay(Beta, 25), "invoice-1"));
+        Assert.Equal(new Position(Alpha, Beta, -25, 7), Assert.Single(await As("alpha").ReadAsync(new GetPositions())));
+        Assert.All(await As("alpha").ChangesAsync(after: 1).Take(2).ToListAsync().Soon(), change => Assert.Equal(Alpha, change.Caller?.Authority));
+        Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => stolen.SendAsync(new Pay(Beta, 1)))).Reason);
     }
 
     [Theory]
@@ -73,6 +91,28 @@ public sealed class SettlementTests
 
         await RefusedAsync(Problem.TooManyCounterparties, As("gamma").SendAsync(new SetLimit(Alpha, 1)));
         await As("beta").SendAsync(new SetLimit(Alpha, 1));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_test_cluster_replaces_a_key_and_a_replica_with_an_empty_disk_agrees_on_the_owner()
+    {
+        await using var cluster = await TestCluster.CreateAsync<Settlement.Ledger>(new() { Chain = ChainOptions.Default, Authorities = ["alpha", "beta"] });
+        var stolen = new TypedClient(cluster.As("alpha"));
+        await new TypedClient(cluster.As("beta")).SendAsync(new SetLimit(Alpha, 100));
+        var payment = await stolen.SendAsync(new Pay(Beta, 25), "invoice-1");
+
+        await cluster.ReplaceAuthorityAsync("alpha");
+        var alpha = new TypedClient(cluster.As("alpha"));
+        Assert.Equal(payment, await alpha.SendAsync(new Pay(Beta, 25), "invoice-1"));
+        // This epoch's snapshot has alpha's new session.
+        await cluster.ReplaceAuthorityAsync("beta");
+        await cluster.KillAsync(3, loseDisk: true);
+        await cluster.StartAsync(3);
+
+        Assert.Equal(Alpha, (await alpha.SendAsync(new Pay(Beta, 1))).Payer);
+        Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => stolen.SendAsync(new Pay(Beta, 1)))).Reason);
+        await cluster.WhenSameStateAsync();
     }
 
     private static async Task RefusedAsync(Problem problem, Task call) =>

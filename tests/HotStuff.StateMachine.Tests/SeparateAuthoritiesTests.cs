@@ -196,6 +196,45 @@ public sealed class SeparateAuthoritiesTests
         Assert.True(neverRestored.Counters.SessionsEvicted > 50);
     }
 
+    [Fact]
+    public void A_grant_has_the_id_of_its_owner_when_it_is_presented_after_an_epoch_change_and_after_a_restore()
+    {
+        var (old, adopted) = (Connect(Alpha), Connect(Beta));
+        Enter(_limits with { Authorities = AuthoritiesOf(Alpha) });
+
+        var id = Replace(Alpha, Beta);
+        var presented = Connect(Beta);
+
+        Assert.Equal((id, id), (_table.GrantOf(presented)!.Owner, _table.GrantOf(adopted)!.Owner));
+        Restore();
+        Assert.Equal((id, id), (_table.GrantOf(presented)!.Owner, _table.GrantOf(adopted)!.Owner));
+        Assert.Equal("who gave api its rights is no authority of this epoch", Send(old, Put));
+    }
+
+    [Fact]
+    public void A_new_key_has_its_own_revocations_and_a_share_that_strangers_cannot_evict()
+    {
+        Send(Connect(Alpha, key: 11), RightsCommand.Revoke(Key(10)));
+
+        Replace(Alpha, Gamma);
+        _height++;
+        var session = Connect(Gamma, key: 10);
+        for (var i = 0; i < 2 * _limits.MaxSessions; i++, _height++)
+            Send(NewSession(), Put);
+
+        Assert.Equal("", Send(session, RightsCommand.Revoke(Key(10))));
+        Assert.Equal("the rights of api were revoked", Send(session, Put));
+    }
+
+    /// <summary>Returns the owner's id.</summary>
+    private string Replace(int authority, int replacement)
+    {
+        var id = Convert.ToHexStringLower(Key(authority));
+        var owner = new ListedOwner(id, "alpha", [id, Convert.ToHexStringLower(Key(replacement))], []);
+        Enter(_limits with { Authorities = AuthoritiesOf(replacement), Owners = new([owner]) });
+        return id;
+    }
+
     private static byte[] Key(int number) => [.. new byte[SegmentProof.KeySize - 4], .. BitConverter.GetBytes(number)];
 
     private static ClientAuthorities AuthoritiesOf(params int[] keys) => new(keys.Select(key => Convert.ToHexString(Key(key))));

@@ -231,6 +231,44 @@ public sealed class FoundingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_member_file_keeps_the_id_and_the_first_file_still_removes_the_owner()
+    {
+        await _owners.FoundAsync();
+        using var renewed = new Owners();
+        await renewed.CreateAsync("beta", "new.example", "--authority");
+        var (first, second) = (Member.Load(_owners.MemberFileOf("beta")), Member.Load(renewed.MemberFileOf("beta")));
+
+        var replaced = Draft(EpochConfiguration.Of(Genesis.Load(_owners.Genesis)), new MemberDraft([second], [first]));
+        replaced.Save(renewed.FileOf("beta", "epoch-1.json"));
+        (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
+        var removed = Draft(replaced, new MemberDraft([], [first]));
+
+        Assert.Equal(first.Authority, replaced.Limits.Owners.IdOf(second.Authority!));
+        Assert.Contains("warning: beta loses its authority and its replica r4", EpochReview.Changes(replaced.Terms, removed.Terms));
+
+        static EpochConfiguration Draft(EpochConfiguration current, MemberDraft draft) => NextEpoch.DraftWithObservers(
+            current, [], draft.AddTo(new MemberChanges(), current).Make(current).Keys!.Validators,
+            limits: draft.AddTo(current.Limits, current), owners: draft.AddTo(new OwnerChanges())).Configuration;
+    }
+
+    [Fact]
+    public async Task A_draft_that_vouches_for_an_owner_is_signed_only_by_an_operator_who_names_that_owner()
+    {
+        await _owners.FoundAsync();
+        (await _owners.CheckAsync("beta")).Succeeded();
+        var file = _owners.FileOf("beta", "epoch-1.json");
+        var draft = NextEpoch.DraftWithObservers(
+            EpochConfiguration.Of(Genesis.Load(_owners.Genesis)), [], owners: new() { Authorities = [("alpha", Stranger)], VouchedFor = ["alpha"] });
+        draft.Save(file);
+        string[] approve = ["epoch", "approve", file, "--key", _owners.FileOf("beta", "replica-1.key"), "--yes", "--digest", $"{draft.Digest}"];
+
+        Assert.Equal(1, (await InProcess.RunAsync(approve)).ExitCode);
+        Assert.Empty(NextEpoch.Load(file).Approvals);
+        (await InProcess.RunAsync([.. approve, "--vouch-for", "alpha"])).Succeeded();
+        Assert.Single(NextEpoch.Load(file).Approvals);
+    }
+
+    [Fact]
     public async Task A_draft_admits_and_removes_an_owner_together_with_its_authority()
     {
         await _owners.FoundAsync();

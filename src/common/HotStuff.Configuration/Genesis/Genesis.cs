@@ -97,7 +97,7 @@ public sealed class Genesis
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
 
     /// <summary>The owners' names, from the latest epoch that the caller knows; by default epoch 0.</summary>
-    internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => new((epoch?.Limits ?? Limits).Owners, UnverifiedMember.AsFounders(Founders));
+    internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => EpochReview.NamesIn(epoch?.Terms ?? Terms, Founders);
 
     /// <summary>A copy with other <see cref="Handovers"/>.</summary>
     internal Genesis Trusting(IEnumerable<Handover> handovers)

@@ -111,7 +111,7 @@ internal sealed record NodePlan
         if (spec.Service is null)
             limits = limits with { MaxBlockBytes = dice.Pick([8192, 65536]), MaxCommandBytes = 4096, ClientWindow = dice.Pick([16, 256]) };
         var protocol = spec.Protocol ?? dice.Pick<string>([.. ProtocolRules.Names.Where(name => Fits(name, replicas))]);
-        return new NodePlan
+        var plan = new NodePlan
         {
             Protocol = protocol,
             Replicas = replicas,
@@ -135,10 +135,11 @@ internal sealed record NodePlan
             Faults = faults,
             Events = [.. Enumerable.Range(0, dice.Between(2, 4)).Select(_ => dice.Pick(Enum.GetValues<LifeEvent>()))],
             LostBlocks = dice.Pick([4, 4, 20, 64]),
-            Tactics = (Tactics)dice.Between(1, (int)Tactics.All),
+            Tactics = (Tactics)dice.Between(1, (int)(Tactics.All & ~Tactics.Takeover)),
             LosesAddresses = dice.Chance(400),
             Survivors = spec.Service is null && dice.Chance(700) ? (Survivors)dice.Between(1, (int)Survivors.All) : Survivors.None,
         };
+        return plan.HasAuthorities && dice.Chance(500) ? plan with { Tactics = plan.Tactics | Tactics.Takeover } : plan;
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Defaults with

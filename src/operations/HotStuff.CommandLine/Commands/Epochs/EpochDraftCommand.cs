@@ -175,7 +175,7 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         Option[] members = [_replace, _add, _remove, _rotate, _promote, .. _owners.All];
         Option[] changes =
-            [.. members, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All, .. _identities.Changes];
+            [.. members, .. _identities.Changes, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
         if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)

@@ -53,6 +53,7 @@ internal sealed class EpochStatusCommand : HostCommand
             Terminal.Output.MarkupLine("checkpoints: pages");
         if (status.Configuration.Limits.Authorities is { } authorities)
             Terminal.Output.MarkupLineInterpolated($"clients need a grant of an authority: {authorities}");
+        Terminal.Lines(status.Configuration.Limits.Owners.All.Select(owner => $"id of {owner.Name}: {owner.Id}"));
         var table = new FoldedTable("replica", "clients", "epoch", "height", "checkpoint");
         foreach (var replica in report.Replicas.Concat(report.Observers))
         {

@@ -1,0 +1,104 @@
+using System.Text.Json.Nodes;
+using HotStuff.Client;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.Typed;
+using Settlement;
+
+namespace HotStuff.Samples.Tests;
+
+/// <summary>Alpha follows docs/deploy/identity.md on a ledger that began without a list of owners. Beta has only an authority.</summary>
+[Trait("Run", "long")]
+public sealed class KeyReplacementTests : IDisposable
+{
+    private static readonly string Tool = Path.Combine(HotStuffProcess.Folder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
+    private static readonly string Service = Path.Combine(Checkout.OutputOf("samples/Settlement"), "Settlement.dll");
+
+    private readonly TemporaryDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task A_debt_and_a_request_id_survive_a_new_key_a_restore_and_an_audit()
+    {
+        var (beta, replacement) = (CreateKey("beta.key"), CreateKey("new.key"));
+        await RunAsync("member", "create", "alpha", "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}");
+        await RunAsync("member", "assemble", "alpha.member.json", "--chain", "test", "--typed-format", "2", "--authorities", beta);
+        await RunAsync("member", "check", "genesis.json");
+        var alpha = Grant("authority");
+        Grant("beta");
+        Grant("new");
+        using var first = Start("data");
+        await first.LineWithAsync("Application started");
+        await AsAsync("beta", client => client.SendAsync(new SetLimit(alpha, 100)));
+        var payment = await PayAsync("authority", "invoice-1");
+
+        await OnChainAsync("epoch", "draft", "--replace-authority", $"alpha={replacement}", "--owner", $"beta={beta}");
+        await BeginAsync("epoch-1.json", "--vouch-for", "beta");
+
+        Assert.Equal(payment, await PayAsync("new", "invoice-1"));
+        var later = await PayAsync("new", "invoice-2");
+        Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => PayAsync("authority", "theft"))).Reason);
+
+        await OnChainAsync("backup", "monday.backup", "--key", "replica-0.key");
+        Assert.Equal(0, (await first.InterruptAsync()).ExitCode);
+        await OnChainAsync("audit", "data-archive", "--program", Service, "--export", "commands.jsonl");
+        var payments = (await File.ReadAllLinesAsync(_directory.File("commands.jsonl"))).Select(line => JsonNode.Parse(line)!)
+            .Where(line => (string?)line["name"] == "Pay" && (string?)line["outcome"] == "ok");
+        Assert.Equal([alpha, alpha], payments.Select(line => $"{line["authority"]}"));
+
+        await OnChainAsync("restore", "monday.backup", "--data", "restored", "--lost-chain");
+        using var second = Start("restored");
+        await second.LineWithAsync("Application started");
+        await OnChainAsync("epoch", "salvage", "--backup", "monday.backup");
+        await BeginAsync("epoch-2.json");
+
+        Assert.Equal((payment, later), (await PayAsync("new", "invoice-1"), await PayAsync("new", "invoice-2")));
+        Assert.Equal(new Position(alpha, beta, -50), Assert.Single(await AsAsync("new", client => client.ReadAsync(new GetPositions()))));
+
+        Task<Payment> PayAsync(string authority, string id) => AsAsync(authority, client => client.SendAsync(new Pay(beta, 25), id));
+    }
+
+    private string CreateKey(string file)
+    {
+        using var key = ClientKey.Create(_directory.File(file));
+        return $"{key}";
+    }
+
+    /// <summary>Writes an authority's grant for its own key, and returns that key.</summary>
+    private string Grant(string authority)
+    {
+        using var key = ClientKey.Load(_directory.File($"{authority}.key"));
+        GrantFile.Save(_directory.File($"{authority}.grant"), ClientGrant.Create(
+            Genesis.Load(_directory.File("genesis.json")).ChainId, key.PublicKey.Span, key.PublicKey.Span, "service",
+            ClientRights.Read | ClientRights.Write, "", DateTimeOffset.MaxValue, statement => key.Sign(statement)));
+        return $"{key}";
+    }
+
+    private async Task<T> AsAsync<T>(string authority, Func<TypedClient, Task<T>> call)
+    {
+        using var credentials = ClientCredentials.Load(_directory.File($"{authority}.key"), _directory.File($"{authority}.grant"));
+        await using var client = new ReconnectingClient(new ClientOptions { Genesis = Genesis.Load(_directory.File("genesis.json")), Credentials = credentials });
+        return await call(new TypedClient(client));
+    }
+
+    private SampleProcess Start(string data) => new(
+        "dotnet", _directory.Path, Service, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", "--HotStuff:Ops:Enabled=false",
+        $"--HotStuff:DataDirectory={data}", $"--HotStuff:ArchiveDirectory={data}-archive",
+        "--HotStuffClient:ClientKeyFile=beta.key", "--HotStuffClient:GrantFile=beta.grant");
+
+    private async Task BeginAsync(string file, params string[] options)
+    {
+        await OnChainAsync(["epoch", "approve", file, "--key", "replica-0.key", "--yes", .. options]);
+        await OnChainAsync("epoch", "submit", file);
+    }
+
+    private Task OnChainAsync(params string[] arguments) => RunAsync([.. arguments, "--genesis", "genesis.json"]);
+
+    private async Task RunAsync(params string[] arguments)
+    {
+        using var process = new SampleProcess(Tool, _directory.Path, arguments);
+        var result = await process.EndAsync();
+        new ProcessResult(result.ExitCode, result.Output, result.Errors).Succeeded();
+    }
+}
