@@ -79,8 +79,9 @@ internal sealed class CommandPipeline : IDisposable
     {
         lock (_lock)
         {
+            var connected = _links.Current.All.Count(link => link.HasSession);
             return new ClientStatistics(
-                _links.Up, _sender.Sent, _sender.Resends, _repliesCounted, _verifier.NotNeeded, _verifier.BadSignatures,
+                connected, _sender.Sent, _sender.Resends, _repliesCounted, _verifier.NotNeeded, _verifier.BadSignatures,
                 _window.Disagreements, _rejections, _links.Malformed);
         }
     }

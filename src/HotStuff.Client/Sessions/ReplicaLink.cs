@@ -75,6 +75,9 @@ internal sealed class ReplicaLink(
     /// <summary>Whether the current connection has received a Welcome.</summary>
     public bool IsUp => _connection is not null;
 
+    /// <summary>Whether the link can take commands, which is so a moment after it is up.</summary>
+    public bool HasSession => _connection is { HasSession: true };
+
     public Welcome? Welcome => _connection?.Welcome;
 
     /// <summary>The last attempt's rejection, or null.</summary>
