@@ -52,6 +52,7 @@ public sealed class GrantTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task The_grants_of_a_service_and_its_gateway_are_in_metrics_log_and_health()
     {
         var settings = _chain.Settings();
