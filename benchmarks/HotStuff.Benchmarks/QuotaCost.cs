@@ -14,15 +14,15 @@ namespace HotStuff.Benchmarks;
 /// </summary>
 internal static class QuotaCost
 {
-    private const int WarmUpRounds = 4;
-    private const int Rounds = 24;
+    private const int WarmUpRounds = 3;
+    private const int Rounds = 16;
     private const int InFlight = 2000;
 
     public static async Task<int> RunAsync(string store)
     {
         Console.WriteLine("| state machine | commands/s without | with | CPU us per command without | with | median ratio: throughput | CPU |");
         Console.WriteLine("|---|---|---|---|---|---|---|");
-        await CompareAsync<KeyValueStore>("kv", store, commands: 20_000);
+        await CompareAsync<KeyValueStore>("kv", store, commands: 10_000);
         await CompareAsync<Notebook>("typed", store, commands: 4000);
         await CompareAsync<EventStore>("events", store, commands: 4000);
         return 0;
