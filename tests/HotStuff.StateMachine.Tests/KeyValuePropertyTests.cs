@@ -123,7 +123,7 @@ public sealed class KeyValuePropertyTests
     [Fact]
     public void Malformed_results_are_refused()
     {
-        byte[][] malformed = [[8], [0, 1], [3, 1], [2], [2, 2], [2, 0, 1], [2, 0, 1, 7], [2, 0, 1, 7, 2, 1]];
+        byte[][] malformed = [[9], [0, 1], [3, 1], [2], [2, 2], [2, 0, 1], [2, 0, 1, 7], [2, 0, 1, 7, 2, 1]];
         Assert.All(malformed, bytes => Assert.Null(KeyValueResult.TryRead(bytes)));
     }
 

@@ -10,6 +10,7 @@ public sealed class QuotaRecountTests
     private const long Quota = 64 * 1024;
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData("kv", true, false)]
     [InlineData("kv", false, true)]
     [InlineData("typed", true, true)]
