@@ -27,7 +27,7 @@ internal sealed class EpochTransitions(
                 : current.Configuration.Find(self) is null ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,
-            EpochReview.NodesOf(current.Configuration.Terms));
+            EpochReview.NodesOf(current.Configuration.Terms, NodeOwners.Of(system)));
         UpdateLinks(current.Signer);
         clientSignatures?.Renew(current.Signer, current.Verifier);
     }

@@ -12,8 +12,9 @@ internal static class EpochReview
         $"{file}: epoch {next.Configuration.Epoch.Number} with {NodesOf(next.Configuration.Terms)}, digest {next.Digest}";
 
     /// <summary>Such as <c>r0, r1, r2, r3 and the observer r4</c>.</summary>
-    public static string NodesOf(EpochTerms terms) => EpochWarnings.Names(terms.Validators, OwnerNames.None)
-        + (terms.Observers.IsEmpty ? "" : $" and the {EpochWarnings.Observers(terms.Observers, OwnerNames.None)}");
+    public static string NodesOf(EpochTerms terms, OwnerNames? names = null) =>
+        EpochWarnings.Names(terms.Validators, names ?? OwnerNames.None)
+        + (terms.Observers.IsEmpty ? "" : $" and the {EpochWarnings.Observers(terms.Observers, names ?? OwnerNames.None)}");
 
     /// <summary>Lists the differences. Warnings come last, so that a long list cannot scroll them off the screen.</summary>
     public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<UnverifiedMember> founders)
