@@ -33,6 +33,19 @@ public abstract class QueryTests(bool isSigned)
         Assert.Equal(new Height(10), result.Height);
     }
 
+    [Theory]
+    [InlineData("lie,no,no,no", "denied: no")]
+    [InlineData("a,b,c,d", "denied: the replicas give different reasons")]
+    public async Task One_replica_cannot_choose_the_reason_of_a_denial(string reasons, string expected)
+    {
+        await using var cluster = await StartAsync();
+        foreach (var (index, reason) in reasons.Split(',').Index())
+            cluster[index].OnQuery = _ => throw new UnauthorizedAccessException(reason);
+        await using var client = await cluster.ConnectToAllAsync();
+
+        Assert.Equal(expected, (await Assert.ThrowsAsync<HotStuffClientException>(() => client.QueryAsync(Query).Soon())).Message);
+    }
+
     [Fact]
     public async Task Replicas_that_differ_for_a_moment_are_asked_again()
     {

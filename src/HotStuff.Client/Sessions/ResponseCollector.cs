@@ -117,13 +117,13 @@ internal sealed class PerReplicaCollector<T>(EpochLinks replicas, int enough = i
     protected override void Count(int position, T reply) => _answers[position] = reply;
 }
 
-/// <summary>Collects the replies to a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or f+1 denials.</summary>
+/// <summary>Collects the replies to a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or equal denials.</summary>
 internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : ResponseCollector<QueryReply, QueryResult?>(replicas)
 {
     private readonly List<QueryResult> _answers = [];
+    private readonly Denials _denials = new(replicas.Committee);
     private int _failed;
     private int _tooLarge;
-    private int _denied;
 
     protected override void Count(int position, QueryReply reply)
     {
@@ -139,8 +139,8 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
                     Completion.TrySetException(_tooLarge >= needed ? Failures.AnswerTooLarge() : Failures.Query());
                 break;
             case QueryReply.Types.Outcome.Denied when height >= atLeast:
-                if (++_denied >= needed)
-                    Completion.TrySetException(Failures.Denied(result.Span));
+                if (_denials.Add(reply.Result) is { } denied)
+                    Completion.TrySetException(denied);
                 break;
             case QueryReply.Types.Outcome.Answered when height >= atLeast:
                 _answers.Add(new QueryResult(result, height));
@@ -160,8 +160,8 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
     : ResponseCollector<QueryReply, StateProofContent>(replicas)
 {
     private readonly List<(byte[] Statement, StateProofContent Proof)> _proofs = [];
+    private readonly Denials _denials = new(replicas.Committee);
     private int _lacking;
-    private int _denied;
 
     /// <summary>Whether f+1 replicas sent a valid proof for the key, at any checkpoint.</summary>
     public bool IsProven()
@@ -175,8 +175,8 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
         if (reply.Outcome == QueryReply.Types.Outcome.Denied)
         {
             // Count a denial only from a state of the required height, because a lagging replica may not know the client's grant.
-            if (WireValues.Height(reply.Height) >= atLeast && ++_denied >= Replicas.Committee.OneHonest)
-                Completion.TrySetException(Failures.Denied(reply.Result.Span));
+            if (WireValues.Height(reply.Height) >= atLeast && _denials.Add(reply.Result) is { } denied)
+                Completion.TrySetException(denied);
             return;
         }
 

@@ -187,6 +187,10 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             if (OnQuery(query) is var (height, result))
                 OnAnswer(() => connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result) { IsFollowed = IsFollowed(query) }));
         }
+        catch (UnauthorizedAccessException denial)
+        {
+            connection.TrySendQueryReply(id, Height, System.Text.Encoding.UTF8.GetBytes(denial.Message), QueryOutcome.Denied);
+        }
         catch (InvalidOperationException)
         {
             connection.TrySendQueryReply(id, Height, default, QueryOutcome.Failed);
