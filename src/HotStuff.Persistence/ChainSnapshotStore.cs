@@ -119,7 +119,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         }
         catch (StoreException rejection) when (rejection.Status == EventStatus.Conflict)
         {
-            throw new InvalidOperationException("another actor with this persistence id has changed its snapshots during the save");
+            throw new InvalidOperationException("another actor with this persistence id has changed its snapshots meanwhile", rejection);
         }
     }
 

@@ -14,12 +14,24 @@ internal sealed class Script(int seed, Script.Node[] nodes)
     // One command deletes 20 events with so many tags.
     private static readonly string[] Tags = [.. Enumerable.Range(0, 100).Select(tag => $"{tag}")];
 
+    private static readonly Call[] Mix = [.. Enum.GetValues<Call>(), Call.Recover, Call.Persist, Call.Save, Call.Delete];
+
     private readonly Random _random = new(seed);
     private readonly List<StoreModel> _history = [StoreModel.Empty];
     private readonly List<Func<Task>> _delayed = [];
     private int _calls;
     private int _lastSave;
     private Node? _holder;
+
+    private enum Call
+    {
+        Query,
+        Recover,
+        Persist,
+        Save,
+        Delete,
+        DeleteSnapshot,
+    }
 
     public List<string> Trace { get; } = [];
 
@@ -30,7 +42,7 @@ internal sealed class Script(int seed, Script.Node[] nodes)
         for (var step = 0; step < steps; step++)
         {
             var (node, fault) = (nodes[_random.Next(2)], (LinkFault)_random.Next(Enum.GetValues<LinkFault>().Length));
-            await (_random.Next(6) == 0 ? UseLeaseAsync(node) : CallAsync(node, fault, _random.Next(10)));
+            await (_random.Next(6) == 0 ? UseLeaseAsync(node) : CallAsync(node, fault, Mix[_random.Next(Mix.Length)]));
             if (_delayed.Count > 0 && _random.Next(3) == 0)
             {
                 Trace.Add("a delayed command arrives");
@@ -39,22 +51,22 @@ internal sealed class Script(int seed, Script.Node[] nodes)
         }
     }
 
-    private async Task CallAsync(Node node, LinkFault fault, int kind)
+    private async Task CallAsync(Node node, LinkFault fault, Call kind)
     {
-        kind = node.Entity is null ? 9 : kind;
+        kind = node.Entity is null ? Call.Recover : kind;
         // A reader that stops sends no more requests.
-        fault = fault == LinkFault.Restart && kind > 5 ? LinkFault.CutResponse : fault;
-        var (index, restarted) = (_random.Next(kind < 2 ? 2 : 3), new TaskCompletionSource<Task<Entity>>());
+        fault = fault == LinkFault.Restart && kind is Call.Query or Call.Recover ? LinkFault.CutResponse : fault;
+        var (index, restarted) = (_random.Next(kind == Call.Persist ? 2 : 3), new TaskCompletionSource<Task<Entity>>());
         var call = new FaultyCall(fault, index, fault == LinkFault.Restart ? RestartAsync : () => InterfereAsync(nodes[1 - node.Number]), _delayed);
         node.Link.Route = call.RouteAsync;
         Trace.Add($"call {++_calls} of node {node.Number}, {fault} at request {index}:");
         var checkedCall = kind switch
         {
-            0 or 1 => PersistAsync(node, call),
-            2 or 3 => SaveAsync(node, call),
-            4 => DeleteAsync(node, call),
-            5 => DeleteSnapshotAsync(node, call),
-            6 => QueryAsync(node, call),
+            Call.Persist => PersistAsync(node, call),
+            Call.Save => SaveAsync(node, call),
+            Call.Delete => DeleteAsync(node, call),
+            Call.DeleteSnapshot => DeleteSnapshotAsync(node, call),
+            Call.Query => QueryAsync(node, call),
             _ => RecoverAsync(node, call),
         };
         await Task.WhenAny(checkedCall, restarted.Task);
@@ -76,18 +88,18 @@ internal sealed class Script(int seed, Script.Node[] nodes)
         }
     }
 
-    /// <summary>A part of an actor's usual life: recover, persist, save a snapshot, delete events, delete a snapshot.</summary>
+    /// <summary>A part of an actor's usual life.</summary>
     private async Task InterfereAsync(Node node)
     {
         Trace.Add("meanwhile {");
-        foreach (var kind in ((int[])[9, 0, 2, 4, 5]).Where(_ => _random.Next(3) > 0))
+        foreach (var kind in Enum.GetValues<Call>().Where(_ => _random.Next(3) > 0))
             await CallAsync(node, LinkFault.None, kind);
         Trace.Add("}");
     }
 
     private async Task PersistAsync(Node node, FaultyCall call)
     {
-        var (entity, count, isStored) = (node.Entity!, _random.Next(12) == 0 ? 45 : _random.Next(1, 4), false);
+        var (entity, count, isStored) = (node.Entity!, _random.Next(5) == 0 ? 25 : _random.Next(1, 4), false);
         string[] events = [.. Enumerable.Range(0, count).Select(i => $"event {_calls}.{i}")];
         Trace.Add($"  persist {count} after {entity.Highest}");
         call.Effect = status =>
@@ -133,6 +145,9 @@ internal sealed class Script(int seed, Script.Node[] nodes)
         var outcome = await node.Entity.RunAsync(actor => actor.DeleteMessages(last));
 
         Assert.True(outcome == "ok" ? Model.Deleted >= last : call.IsCut, $"the deletion gave {outcome}");
+        // Look at what an interrupted deletion has left, before the next one removes it.
+        if (call.IsCut)
+            await CallAsync(node, LinkFault.None, Call.Query);
     }
 
     private async Task DeleteSnapshotAsync(Node node, FaultyCall call)
