@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using HotStuff.StateMachine;
 using HotStuff.StateMachine.Events;
 using HotStuff.Typed;
 

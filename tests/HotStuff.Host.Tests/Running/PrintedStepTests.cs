@@ -87,6 +87,7 @@ public sealed class PrintedStepTests
         var start = new ProcessStartInfo("bash", ["-c", $"{Prelude}\n{script}"])
         {
             WorkingDirectory = directory.Path,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
