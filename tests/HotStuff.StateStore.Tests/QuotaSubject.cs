@@ -1,5 +1,8 @@
 using System.Globalization;
 using System.Text;
+#pragma warning disable IDE0005 // The benchmarks compile this file too, without the global using.
+using HotStuff.StateMachine;
+#pragma warning restore IDE0005
 using HotStuff.StateMachine.Events;
 using HotStuff.Typed;
 
