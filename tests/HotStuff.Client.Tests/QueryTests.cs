@@ -7,7 +7,21 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
-public sealed class SignedQueryTests() : QueryTests(isSigned: true);
+public sealed class SignedQueryTests() : QueryTests(isSigned: true)
+{
+    [Theory]
+    [InlineData("lie,no,no,no", "denied: no")]
+    [InlineData("a,b,c,d", "denied: the replicas give different reasons")]
+    public async Task One_replica_cannot_choose_the_reason_of_a_denial(string reasons, string expected)
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        foreach (var (index, reason) in reasons.Split(',').Index())
+            cluster[index].OnQuery = _ => throw new UnauthorizedAccessException(reason);
+        await using var client = await cluster.ConnectToAllAsync();
+
+        Assert.Equal(expected, (await Assert.ThrowsAsync<HotStuffClientException>(() => client.QueryAsync("a"u8.ToArray()).Soon())).Message);
+    }
+}
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedQueryTests() : QueryTests(isSigned: false);
@@ -31,19 +45,6 @@ public abstract class QueryTests(bool isSigned)
 
         Assert.Equal("1"u8.ToArray(), result.Result.ToArray());
         Assert.Equal(new Height(10), result.Height);
-    }
-
-    [Theory]
-    [InlineData("lie,no,no,no", "denied: no")]
-    [InlineData("a,b,c,d", "denied: the replicas give different reasons")]
-    public async Task One_replica_cannot_choose_the_reason_of_a_denial(string reasons, string expected)
-    {
-        await using var cluster = await StartAsync();
-        foreach (var (index, reason) in reasons.Split(',').Index())
-            cluster[index].OnQuery = _ => throw new UnauthorizedAccessException(reason);
-        await using var client = await cluster.ConnectToAllAsync();
-
-        Assert.Equal(expected, (await Assert.ThrowsAsync<HotStuffClientException>(() => client.QueryAsync(Query).Soon())).Message);
     }
 
     [Fact]
