@@ -83,14 +83,21 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
             }
         }
 
-        foreach (var ofId in appends.GroupBy(append => append.Id))
+        try
         {
-            using var entered = await _writes.EnterAsync(ofId.Key);
-            foreach (var append in ofId)
-                await AppendAsync(append, cancellationToken);
-        }
+            foreach (var ofId in appends.GroupBy(append => append.Id))
+            {
+                using var entered = await _writes.EnterAsync(ofId.Key);
+                foreach (var append in ofId)
+                    await AppendAsync(append, cancellationToken);
+            }
 
-        return rejections.ToImmutable();
+            return rejections.ToImmutable();
+        }
+        catch (StoreException refusal)
+        {
+            return RefusedWrite.Results(refusal);
+        }
     }
 
     protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
@@ -99,7 +106,8 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
             return;
         // Fix the bound first, so that a delayed copy of the command cannot delete later events.
         var highest = HighestAsync();
-        using var entered = await _deletions.EnterAsync(persistenceId);
+        // Deletions commute. In a queue, a burst of them would exceed the circuit breaker's timeout.
+        using var entered = await _deletions.EnterAsync(persistenceId, isShared: true);
         var last = Math.Min(toSequenceNr, await highest);
         // Each copy of the command removes some events. Most deletions need only one.
         for (var (copies, hasMore) = (1, last > 0); hasMore; copies = Math.Min(4 * copies, DeletionsInFlight))
@@ -111,7 +119,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
 
         async Task<long> HighestAsync()
         {
-            using var afterWrites = await _writes.EnterAsync(persistenceId);
+            using var afterWrites = await _writes.EnterAsync(persistenceId, isShared: true);
             return (await EventsOf(persistenceId).EndAsync(cancellationToken)).Position;
         }
     }
@@ -139,7 +147,8 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         var end = await events.EndAsync(cancellation);
         if (end.Deletions >= append.Last)
         {
-            throw new InvalidOperationException(
+            throw new StoreException(
+                EventStatus.Conflict,
                 "another actor with this persistence id has deleted the events with these numbers, so the write's outcome is unknown");
         }
 

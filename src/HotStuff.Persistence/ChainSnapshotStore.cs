@@ -6,7 +6,7 @@ using Akka.Persistence.Snapshot;
 
 namespace HotStuff.Persistence;
 
-/// <summary>The snapshot store.</summary>
+/// <summary>The snapshot store. Its calls pass through <see cref="SnapshotRequests"/>, so they get and return bytes.</summary>
 internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
 {
     private const int DeletionsInFlight = 256;
@@ -15,8 +15,11 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     private static readonly TimeSpan FormatCheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
-    private readonly Payloads _payloads = Payloads.Of(Context.System, Context.Self.Path.Name, config);
-    private readonly RequestOrder _order = new();
+    private readonly SnapshotRequests _requests = new(
+        Context.Self,
+        Payloads.Of(Context.System, Context.Self.Path.Name, config),
+        StoreClient.Of(Context.System, config).Clock,
+        config.GetTimeSpan("circuit-breaker.call-timeout"));
 
     // When the replicas last did not know ReplaceSnapshot.
     private volatile StrongBox<long>? _oldFormatAt;
@@ -26,16 +29,19 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
 
     protected override bool AroundReceive(Receive receive, object message)
     {
-        switch (message is SaveSnapshot save ? Serialize(save) : message)
+        switch (message)
         {
-            case LoadSnapshot:
-                return RecoveryReads.Begin(Sender).Handle(receive, message);
+            case LoadSnapshot or SaveSnapshot or DeleteSnapshot or DeleteSnapshots:
+                _ = _requests.HandleAsync(message, Sender);
+                return true;
+            case SnapshotRequests.Admitted(var request, var actor):
+                return request is LoadSnapshot ? RecoveryReads.Begin(actor).Handle(receive, request) : receive(request);
             case SaveSnapshotFailure failure:
                 // Akka would clean up by deleting that sequence number, and with it an earlier snapshot that was acknowledged.
                 Sender.Tell(failure);
                 return true;
-            case var other:
-                return base.AroundReceive(receive, other);
+            default:
+                return base.AroundReceive(receive, message);
         }
     }
 
@@ -44,23 +50,29 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     {
         if (!StoreClient.IsValidId(persistenceId))
             return null;
-        using var entered = await _order.EnterAsync(persistenceId);
         var info = await SelectAsync(persistenceId, criteria, cancellationToken);
         RecoveryReads.Current.IsSnapshotCurrent = async () => await SelectAsync(persistenceId, criteria, _store.Stopped) == info;
         if (info is null)
             return null;
         var metadata = new SnapshotMetadata(persistenceId, info.Sequence, new DateTime(info.Ticks, DateTimeKind.Utc));
-        return new SelectedSnapshot(metadata, _payloads.Read(await new Blobs(_store).DownloadAsync(info, cancellationToken)).Value);
+        return new SelectedSnapshot(metadata, await new Blobs(_store).DownloadAsync(info, cancellationToken));
     }
 
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
-        using var entered = await _order.EnterAsync(metadata.PersistenceId);
+        var upload = (SnapshotRequests.Upload)snapshot;
         // Read before the upload, so that a slow save cannot replace one that began later.
         long? saves = _oldFormatAt is { } seen && _store.Clock.GetElapsedTime(seen.Value) < FormatCheckInterval
             ? null
             : (await new IndexReader(_store, EventIndex.ById, metadata.PersistenceId).EndAsync(cancellationToken)).Saves;
-        await new Blobs(_store).UploadAsync(((WireWriter)snapshot).Memory, isKept: true, SubmitAsync, cancellationToken);
+        try
+        {
+            await new Blobs(_store).UploadAsync(upload.Bytes, isKept: true, SubmitAsync, cancellationToken);
+        }
+        catch (StoreException refusal)
+        {
+            upload.Refusal = refusal;
+        }
 
         async Task SubmitAsync(WireWriter blob)
         {
@@ -79,27 +91,10 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     {
         if (!StoreClient.IsValidId(persistenceId))
             return;
-        using var entered = await _order.EnterAsync(persistenceId);
         await foreach (var chunk in ListAsync(persistenceId, criteria, cancellationToken).Chunk(DeletionsInFlight))
         {
             await Task.WhenAll(chunk.Select(info => _store.SubmitAsync(
                 _store.Request(EventOperation.DeleteSnapshot, persistenceId).Number(info.Sequence).Text(info.Upload), cancellationToken)));
-        }
-    }
-
-    /// <summary>Runs outside the circuit breaker, so that one actor's bad id or snapshot cannot open it for all.</summary>
-    private object Serialize(SaveSnapshot save)
-    {
-        try
-        {
-            StoreClient.Checked(save.Metadata.PersistenceId, "the persistence id");
-            var bytes = _payloads.Write(save.Snapshot);
-            StoreClient.RequireAtMost(EventLimits.SnapshotBytes, bytes.Length, "the snapshot");
-            return new SaveSnapshot(save.Metadata, bytes);
-        }
-        catch (Exception rejection)
-        {
-            return new SaveSnapshotFailure(save.Metadata, rejection);
         }
     }
 
@@ -119,7 +114,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         }
         catch (StoreException rejection) when (rejection.Status == EventStatus.Conflict)
         {
-            throw new InvalidOperationException("another actor with this persistence id has changed its snapshots meanwhile", rejection);
+            throw new StoreException(rejection.Status, "another actor with this persistence id has changed its snapshots meanwhile");
         }
     }
 

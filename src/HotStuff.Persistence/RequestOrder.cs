@@ -7,27 +7,39 @@ namespace HotStuff.Persistence;
 internal sealed class RequestOrder
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Task> _last = [];
+    private readonly Dictionary<string, Entry> _last = [];
 
-    /// <summary>Waits for the id's earlier requests. Dispose the result to admit the next one.</summary>
-    public async ValueTask<IDisposable> EnterAsync(string id)
+    /// <summary>Waits for the id's earlier requests, but consecutive shared ones run together. Dispose the result once.</summary>
+    public async ValueTask<IDisposable> EnterAsync(string id, bool isShared = false)
     {
-        var entry = new Entry(this, id);
-        Task previous;
+        Entry entry;
         lock (_lock)
-            (previous, _last[id]) = (_last.GetValueOrDefault(id, Task.CompletedTask), entry.Task);
-        await previous;
+        {
+            var last = _last.GetValueOrDefault(id);
+            _last[id] = entry = isShared && last is { IsShared: true } ? last : new(this, id, isShared, last?.Task ?? Task.CompletedTask);
+            entry.Requests++;
+        }
+
+        await entry.Previous;
         return entry;
     }
 
-    private sealed class Entry(RequestOrder order, string id)
+    private sealed class Entry(RequestOrder order, string id, bool isShared, Task previous)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), IDisposable
     {
+        public bool IsShared => isShared;
+
+        public Task Previous => previous;
+
+        public int Requests { get; set; }
+
         public void Dispose()
         {
             lock (order._lock)
             {
-                if (order._last[id] == Task)
+                if (--Requests > 0)
+                    return;
+                if (order._last[id] == this)
                     order._last.Remove(id);
             }
 

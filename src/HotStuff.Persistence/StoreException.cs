@@ -1,7 +1,7 @@
 namespace HotStuff.Persistence;
 
 /// <summary>The replicas have executed a request, and rejected it.</summary>
-internal sealed class StoreException(EventStatus status) : InvalidOperationException(status switch
+internal sealed class StoreException(EventStatus status, string? reason = null) : InvalidOperationException(reason ?? status switch
 {
     EventStatus.Conflict =>
         "another actor with this persistence id has written events since this actor recovered, or its earlier events were lost",

@@ -40,6 +40,8 @@ public sealed class RoundTripTests
             await execute();
         };
         var reply = plugin.Ask<object>(message, Eventually.Deadline, CancellationToken.None);
+        // The snapshot store sends each request to itself once more.
+        await plugin.Ask<ActorIdentity>(new Identify(0)).Soon();
         await plugin.Ask<ActorIdentity>(new Identify(0)).Soon();
         for (; !inFlight.IsEmpty; roundTrips++)
         {
