@@ -54,6 +54,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     {
         var (isExact, restores) = (index == EventIndex.ById && !isLive, store.Restores);
         first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
+        var acrossIds = index is EventIndex.ByTag or EventIndex.All && !isLive ? new DeletionCheck(store, end.Deletions) : null;
         var next = FetchAsync(first);
         while (await next is { } page)
         {
@@ -72,6 +73,8 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             first = covered + 1;
             // The replicas prepare the next page while the caller deserializes this one.
             next = FetchAsync(first);
+            if (acrossIds is not null)
+                await acrossIds.CheckAsync(entries, cancellation);
             yield return entries;
         }
 

@@ -138,6 +138,22 @@ public sealed class RaceTests : IAsyncLifetime
         await live.Completion.Soon();
     }
 
+    [Theory]
+    [InlineData("t", 1, "1 3")]
+    [InlineData("t", 2, null)]
+    [InlineData(null, 2, null)]
+    public async Task A_current_query_over_all_ids_fails_only_if_a_deletion_overtakes_it(string? tag, int deleted, string? expected)
+    {
+        var (entity, numbers) = (await _other.RecoverAsync("a"), (string?)null);
+        await entity.PersistAsync(new Tagged(new byte[300_000], ["t"]), new Tagged("x", [deleted == 2 ? "t" : "u"]), new Tagged("x", ["t"]));
+        _link.Interrupt(EventOperation.Page, () => entity.RunAsync(actor => actor.DeleteMessages(deleted)));
+        var query = tag is null ? _app.Queries.CurrentAllEvents(null) : _app.Queries.CurrentEventsByTag(tag, null);
+
+        var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await _app.AllAsync(query.Select(one => one.SequenceNr))));
+
+        Assert.Contains(expected ?? "events of a were deleted", failure?.Message ?? numbers);
+    }
+
     [Fact]
     public async Task Every_query_fails_for_an_offset_beyond_the_end()
     {
