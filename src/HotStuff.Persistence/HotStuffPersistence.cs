@@ -45,8 +45,8 @@ public static class HotStuffPersistence
         SetConnection(builder, StoreSettings.Section, genesisFile, space, clientKeyFile, grantFile);
         return builder.WithJournalAndSnapshot(journal, snapshots, journalBuilder, snapshotBuilder)
             .AddHocon(DefaultConfiguration, HoconAddMode.Append)
-            .WithValidation(journal.PluginId)
-            .WithValidation(snapshots.PluginId);
+            .WithValidation(root => PluginSections.Journal(root, journal.PluginId))
+            .WithValidation(root => PluginSections.SnapshotStore(root, snapshots.PluginId));
     }
 
     /// <summary>Adds only the <see cref="Lease"/>, for an application that keeps its events elsewhere.</summary>
@@ -64,12 +64,12 @@ public static class HotStuffPersistence
     {
         ArgumentNullException.ThrowIfNull(builder);
         SetConnection(builder, LeasePath, genesisFile, space, clientKeyFile, grantFile);
-        return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append).WithValidation(LeasePath);
+        return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append).WithValidation(root => root.GetConfig(LeasePath));
     }
 
     // Invalid settings stop the host, instead of failing each actor later.
-    private static AkkaConfigurationBuilder WithValidation(this AkkaConfigurationBuilder builder, string plugin) =>
-        builder.WithActors((system, _) => StoreClient.Of(system, system.Settings.Config.GetConfig(plugin)).Validate());
+    private static AkkaConfigurationBuilder WithValidation(this AkkaConfigurationBuilder builder, Func<Config, Config> section) =>
+        builder.WithActors((system, _) => StoreClient.Of(system, section(system.Settings.Config)).Validate());
 
     // Akka.Hosting puts this line in front of the application's HOCON, where it would hide the application's setting.
     private static StringBuilder WithoutSerializer(StringBuilder hocon) => hocon.Replace("serializer = null", "");

@@ -23,7 +23,8 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     {
         var (persistence, journal) = (Akka.Persistence.Persistence.Instance.Apply(system), config.GetString("write-plugin"));
         journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
-        (_store, _payloads) = (StoreClient.Of(system, config, system.Settings.Config.GetConfig(journal)), new Payloads(system));
+        _store = StoreClient.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
+        _payloads = new Payloads(system);
         _adapters = persistence.AdaptersFor(journal);
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
+using Akka.Persistence.Serialization;
 using Akka.Serialization;
 using Serializers = Akka.Serialization.Serialization;
 
@@ -62,14 +63,18 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
     private Serialized Serialize(object value) => Serializers.WithTransport((ExtendedActorSystem)system, () =>
     {
         var serializer = SerializerFor(value);
-        return new Serialized(serializer.Identifier, Serializers.ManifestFor(serializer, value) ?? "", serializer.ToBinary(value));
+        var bytes = IsWrapped(value) ? SnapshotWrappers.Write(value, Serialize) : serializer.ToBinary(value);
+        return new Serialized(serializer.Identifier, Serializers.ManifestFor(serializer, value) ?? "", bytes);
     });
 
     // The plugin's serializer may encrypt, so an import must not bypass it.
-    private Serialized Convert(Serialized imported) =>
-        _named is not null && imported.Open(system) is var value && SerializerFor(value).Identifier != imported.SerializerId
+    private Serialized Convert(Serialized imported) => _named is not null && imported.Open(system) is var value
+        && (IsWrapped(value) || SerializerFor(value).Identifier != imported.SerializerId)
             ? Serialize(value)
             : imported;
+
+    private bool IsWrapped(object value) =>
+        _named is not null && SnapshotWrappers.IsWrapper(value) && SerializerFor(value) is PersistenceMessageSerializer;
 
     // FindSerializerFor takes a name too, but caches its first result for a type. The name would be ignored after any other use of it.
     private Serializer SerializerFor(object value)

@@ -11,11 +11,17 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
 
     private static readonly string[] Keys = ["space", "genesis-file", "epoch-file", "client-key-file", "grant-file", "tls"];
 
+    private string? UnknownKey { get; init; }
+
     /// <summary>Takes each value from the first of the plugins' sections that has it, or else from the shared section.</summary>
     public static StoreSettings Of(Config root, params Config?[] plugins)
     {
         Config?[] sections = [.. plugins, root.GetConfig(Section)];
-        return new(Get("space"), Get("genesis-file"), Get("epoch-file"), Get("client-key-file"), Get("grant-file"), Get("tls"));
+        return new(Get("space"), Get("genesis-file"), Get("epoch-file"), Get("client-key-file"), Get("grant-file"), Get("tls"))
+        {
+            // Only the first section is the caller's own. A read journal may take its adapters from a journal of another kind.
+            UnknownKey = PluginSections.OwnKeys(root, plugins.FirstOrDefault()).Except(Keys, StringComparer.Ordinal).FirstOrDefault(),
+        };
 
         string? Get(string key) => sections.Select(section => section?.GetString(key)).FirstOrDefault(value => value is not null)
             is { Length: > 0 } found ? found : null;
@@ -24,8 +30,9 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
     /// <summary>Throws for a setting that would have no effect.</summary>
     public void RefuseUnused(Config root, bool hasOwnClient)
     {
-        var keys = root.GetConfig(Section) is { IsEmpty: false } shared ? shared.AsEnumerable().Select(entry => entry.Key) : [];
-        if (keys.Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+        if (UnknownKey is not null)
+            throw new ConfigurationException($"the section of a HotStuff plugin has the key {UnknownKey}, which is not a setting");
+        if (PluginSections.Keys(root.GetConfig(Section)).Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
             throw new ConfigurationException($"{Section}.{unknown} is not a setting; this section has: {string.Join(", ", Keys)}");
         if (hasOwnClient && this != Of(root) with { Space = Space })
         {

@@ -8,7 +8,7 @@ namespace HotStuff.Persistence.Tests;
 
 public sealed class SettingsTests
 {
-    private const string Secret = """akka.actor.serializers.secret = "HotStuff.Persistence.Tests.Reversing, HotStuff.Persistence.Tests" """;
+    internal const string Secret = """akka.actor.serializers.secret = "HotStuff.Persistence.Tests.Reversing, HotStuff.Persistence.Tests" """;
 
     private readonly Tap _chain = new(new InMemoryClient(new EventStore()));
 
@@ -31,6 +31,8 @@ public sealed class SettingsTests
     [Theory]
     [InlineData("journal.hotstuff.serializer = typo", "serializer is 'typo'")]
     [InlineData("hotstuff.serializer = json", "akka.persistence.hotstuff.serializer is not a setting")]
+    [InlineData("journal.hotstuff.serialiser = json", "serialiser, which is not a setting")]
+    [InlineData("snapshot-store.hotstuff.spaec = other", "spaec, which is not a setting")]
     [InlineData("journal.hotstuff.genesis-file = other.json", "HotStuffClientSetup")]
     public async Task A_setting_that_cannot_be_honored_is_refused(string setting, string reason)
     {
@@ -56,6 +58,21 @@ public sealed class SettingsTests
         Assert.Equal(["mine"], await app.AllAsync(app.Queries.CurrentPersistenceIds()));
         Assert.Equal(["theirs"], await app.AllAsync(app.System.ReadJournalFor<HotStuffReadJournal>("theirs").CurrentPersistenceIds()));
         Assert.True(await app.Lease("one").Acquire() && await usual.Lease("other").Acquire());
+    }
+
+    [Fact]
+    public async Task Customary_keys_and_those_of_Akkas_fallback_sections_are_accepted_and_queries_follow_them()
+    {
+        await using var app = new App(_chain, """
+            akka.persistence.journal-plugin-fallback { space = events, for-another-plugin = on }
+            akka.persistence.journal.hotstuff { auto-initialize = on, max-message-batch-size = 10 }
+            akka.persistence.query.journal.hotstuff { refresh-interval = 1s, max-buffer-size = 100 }
+            akka.coordination.lease.kubernetes.namespace = other
+            """);
+        await (await app.RecoverAsync("a")).PersistAsync("event");
+
+        Assert.Equal(["a"], await app.AllAsync(app.Queries.CurrentPersistenceIds()));
+        Assert.True(await app.Lease("one").Acquire());
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public static class HotStuffImport
     /// <param name="system">Has the settings of the old plugins and of the chain, and the application's serializers.</param>
     /// <param name="options">Names the old plugins.</param>
     /// <param name="cancellationToken">Interrupts the import.</param>
-    /// <exception cref="InvalidDataException">The two sides differ, or the source has data that the chain cannot store.</exception>
+    /// <exception cref="InvalidDataException">The sides differ, the chain cannot store some data, or a tag or offset is wrong.</exception>
     public static Task<ImportResult> RunAsync(ActorSystem system, ImportOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -26,7 +26,7 @@ public static class HotStuffImport
         // Adds Akka's own plugins and serializers to the settings.
         Akka.Persistence.Persistence.Instance.Apply(system);
         Validate(system, options);
-        var raw = RawSystem.Create(system, options.Journal, ImportWriter.Journal);
+        var raw = RawSystem.Create(system, options.Journal, options.TargetJournal);
         try
         {
             return await new ImportRun(system, raw, options, cancellationToken).RunAsync();
@@ -40,17 +40,23 @@ public static class HotStuffImport
     private static void Validate(ActorSystem system, ImportOptions options)
     {
         var config = system.Settings.Config;
-        if (!config.HasPath($"{ImportWriter.Journal}.class"))
-            throw new ArgumentException("the actor system has no settings for the chain; call WithHotStuffPersistence", nameof(system));
+        RequireTarget(options.TargetJournal, typeof(ChainJournal));
+        RequireTarget(options.TargetSnapshotStore, typeof(ChainSnapshotStore));
         foreach (var plugin in new[] { options.Journal ?? "", options.SnapshotStore, options.ReadJournal }.OfType<string>())
         {
-            if (plugin is ImportWriter.Journal or ImportWriter.SnapshotStore or HotStuffReadJournal.Identifier)
+            if (plugin == options.TargetJournal || plugin == options.TargetSnapshotStore || plugin == HotStuffReadJournal.Identifier)
                 throw new ArgumentException($"{plugin} is the target of the import; name the old plugin", nameof(options));
             if (plugin.Length == 0 || !config.HasPath($"{plugin}.class"))
                 throw new ArgumentException($"the actor system has no settings for the plugin \"{plugin}\"", nameof(options));
         }
 
-        if (options is { ReadJournal: null, Offsets.Count: > 0 })
-            throw new ArgumentException("offsets cannot be translated without the old read journal", nameof(options));
+        if (options.ReadJournal is null && options.Offsets.Count + options.Tags.Count > 0)
+            throw new ArgumentException("tags and offsets cannot be imported without the old read journal", nameof(options));
+
+        void RequireTarget(string plugin, Type type)
+        {
+            if (Type.GetType(config.GetString($"{plugin}.class") ?? "") != type)
+                throw new ArgumentException($"{plugin}.class must be {type}; call WithHotStuffPersistence, or set it", nameof(options));
+        }
     }
 }

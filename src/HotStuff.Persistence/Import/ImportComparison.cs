@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Persistence.Serialization;
 using Akka.Serialization;
 
 namespace HotStuff.Persistence;
@@ -7,10 +8,12 @@ namespace HotStuff.Persistence;
 internal sealed class ImportComparison(ActorSystem application)
 {
     private readonly NewtonSoftJsonSerializer _json = new((ExtendedActorSystem)application);
+    private readonly int _wrapperSerializer = new PersistenceMessageSerializer((ExtendedActorSystem)application).Identifier;
 
     public static InvalidDataException Difference(string subject, string source, string chain) => new(
         $"the {subject} differ: the source has {source}, and the chain has {chain}. " +
-        "If an application has written to either side, stop it, and import into an empty space");
+        "Stop any application that writes to either side, and import into an empty space. " +
+        "A space takes one journal, and each run for it must name the same tags");
 
     /// <summary>Requires the copy to be a prefix of the source, and returns the rest. The step counts the prefix.</summary>
     public async IAsyncEnumerable<StoredItem> MissingAsync(
@@ -50,7 +53,12 @@ internal sealed class ImportComparison(ActorSystem application)
     private bool IsSame(object original, Serialized copy)
     {
         if (original is Serialized stored && stored.SerializerId == copy.SerializerId)
-            return stored.Manifest == copy.Manifest && stored.Bytes.AsSpan().SequenceEqual(copy.Bytes);
+        {
+            var isIdentical = stored.Manifest == copy.Manifest && stored.Bytes.AsSpan().SequenceEqual(copy.Bytes);
+            if (isIdentical || copy.SerializerId != _wrapperSerializer)
+                return isIdentical;
+        }
+
         // The import has serialized this value. An encrypting serializer would not give the same bytes again.
         var (left, right) = ((original as Serialized?)?.Open(application) ?? original, copy.Open(application));
         return Equals(left, right) || _json.ToBinary(left).AsSpan().SequenceEqual(_json.ToBinary(right));

@@ -23,6 +23,18 @@ public sealed class ImportOptions
     /// </summary>
     public required IEnumerable<string> PersistenceIds { get; init; }
 
+    /// <summary>
+    /// The tags that the application queries, in addition to those of <see cref="Offsets"/>. Each must have an event. Other tags are copied
+    /// only if <c>CurrentAllEvents</c> reports them, which many read journals do not, and Akka has no way to list tags.
+    /// </summary>
+    public required IReadOnlyCollection<string> Tags { get; init; }
+
+    /// <summary>The plugin id of the journal on the chain. Each old journal needs one with a space of its own.</summary>
+    public string TargetJournal { get; init; } = "akka.persistence.journal.hotstuff";
+
+    /// <summary>The plugin id of the snapshot store on the chain.</summary>
+    public string TargetSnapshotStore { get; init; } = "akka.persistence.snapshot-store.hotstuff";
+
     /// <summary>The positions to translate.</summary>
     public IReadOnlyList<ProjectionOffset> Offsets { get; init; } = [];
 

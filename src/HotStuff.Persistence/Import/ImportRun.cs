@@ -12,13 +12,15 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
 
     private readonly PluginReader _source = new(raw, options.Journal, options.SnapshotStore, options.ReadJournal, cancellation);
     private readonly PluginReader _chain =
-        new(raw, ImportWriter.Journal, ImportWriter.SnapshotStore, HotStuffReadJournal.Identifier, cancellation);
+        new(raw, options.TargetJournal, options.TargetSnapshotStore, RawSystem.TargetQueries, cancellation);
 
-    private readonly ImportWriter _writer = new(application, cancellation);
+    private readonly ImportWriter _writer = new(application, options.TargetJournal, options.TargetSnapshotStore, cancellation);
     private readonly ImportComparison _comparison = new(application);
 
     // Sorted, because without a read journal the ids decide the order of the events, which each run must repeat.
     private readonly SortedSet<string> _ids = new(options.PersistenceIds, StringComparer.Ordinal);
+
+    private SourceQueries Queries => new(_source, options);
 
     public async Task<ImportResult> RunAsync()
     {
@@ -27,6 +29,7 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
             _ids.Add(id);
         if (_ids.Count == 0 && !await SourceEventsAsync().AnyAsync(cancellation))
             throw new InvalidDataException($"{options.Journal} has no events, and no persistence ids were given; check its settings");
+        await Queries.ValidateAsync();
         var events = await CopyEventsAsync();
 
         // Adds ids that only the query of events has shown, and ids that are not from the source, for the comparison to find.
@@ -34,21 +37,20 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
             _ids.Add(id);
         await ForEachIdAsync("copying snapshots and highest numbers", CopyAsync);
 
-        var step = new ImportStep(options.Progress, "comparing events", events);
-        await _comparison.RequireSameAsync("events", SourceEventsAsync(), _chain.AllAsync(), step);
+        var tagged = await CompareEventsAsync(events);
         var snapshots = 0L;
         await ForEachIdAsync("comparing recoveries", async id => Interlocked.Add(ref snapshots, await CompareAsync(id)));
         var offsets = new List<ProjectionOffset>();
         foreach (var position in options.Offsets)
             offsets.Add(await TranslateAsync(position, events));
-        return new ImportResult(await _chain.IdsAsync().LongCountAsync(cancellation), events, snapshots, offsets);
+        return new ImportResult(await _chain.IdsAsync().LongCountAsync(cancellation), events, tagged, snapshots, offsets);
     }
 
     private static InvalidDataException Conflict() =>
         new("an application has written to one of the two sides, or another import is running; stop it, and import into an empty space");
 
     private IAsyncEnumerable<StoredItem> SourceEventsAsync() =>
-        options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : _source.AllAsync();
+        options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : Queries.EventsAsync();
 
     private async Task<long> CopyEventsAsync()
     {
@@ -73,6 +75,19 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
             await _writer.SaveAsync(snapshot);
     }
 
+    /// <summary>Returns the number of events with a tag.</summary>
+    private async Task<long> CompareEventsAsync(long total)
+    {
+        var (step, tagged) = (new ImportStep(options.Progress, "comparing events", total), 0L);
+        var copies = _chain.AllAsync().Select(one =>
+        {
+            tagged += one.Tags.Length > 0 ? 1 : 0;
+            return one;
+        });
+        await _comparison.RequireSameAsync("events", SourceEventsAsync(), copies, step);
+        return tagged;
+    }
+
     /// <summary>Finds events that the source's query has skipped. Returns the number of snapshots.</summary>
     private async Task<long> CompareAsync(string id)
     {
@@ -89,7 +104,7 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     private async Task<ProjectionOffset> TranslateAsync(ProjectionOffset old, long end)
     {
         var next = await _source.QueryAsync(old.Tag, old.Offset).FirstOrDefaultAsync(cancellation);
-        var offset = Offset.Sequence(next is null ? end : await _chain.OffsetOfAsync(next) - 1);
+        var offset = Offset.Sequence(SourceQueries.IsStart(old.Offset) ? 0 : next is null ? end : await _chain.OffsetOfAsync(next) - 1);
         var subject = old.Tag is null ? $"events after offset {old.Offset}" : $"events tagged \"{old.Tag}\" after offset {old.Offset}";
         var step = new ImportStep(options.Progress, $"comparing {subject}");
         await _comparison.RequireSameAsync(subject, Query(_source, old.Offset), Query(_chain, offset), step);

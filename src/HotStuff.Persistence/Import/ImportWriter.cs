@@ -1,20 +1,16 @@
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Persistence;
 
 namespace HotStuff.Persistence;
 
 /// <summary>Writes imported data to the chain.</summary>
-internal sealed class ImportWriter(ActorSystem system, CancellationToken cancellation)
+internal sealed class ImportWriter(ActorSystem system, string journalId, string snapshotStoreId, CancellationToken cancellation)
 {
-    public const string Journal = "akka.persistence.journal.hotstuff";
-    public const string SnapshotStore = "akka.persistence.snapshot-store.hotstuff";
-
     // Batches are sent one after another, to keep the order. Larger ones would delay the chain's other clients.
     private const int BatchBytes = 256 * 1024;
 
-    private readonly StoreClient _store = StoreClient.Of(system, Settings(system));
-    private readonly Payloads _payloads = Payloads.Of(system, Journal, Settings(system));
+    private readonly StoreClient _store = StoreClient.Of(system, PluginSections.Journal(system.Settings.Config, journalId));
+    private readonly Payloads _payloads = Payloads.Of(system, journalId, PluginSections.Journal(system.Settings.Config, journalId));
 
     /// <summary>The replicas check this too, but do not name the event.</summary>
     public static async IAsyncEnumerable<StoredItem> CheckOrderAsync(IAsyncEnumerable<StoredItem> events)
@@ -53,12 +49,10 @@ internal sealed class ImportWriter(ActorSystem system, CancellationToken cancell
     public async Task SaveAsync(StoredItem snapshot)
     {
         var save = new SaveSnapshot(new(snapshot.Id, snapshot.Sequence, new DateTime(snapshot.Ticks, DateTimeKind.Utc)), snapshot.Value);
-        var store = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(SnapshotStore);
+        var store = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(snapshotStoreId);
         if (await store.Ask(save, PluginReader.Timeout, cancellation) is SaveSnapshotFailure { Cause: var cause })
             throw new InvalidDataException($"snapshot {snapshot} could not be stored: {cause.Message}", cause);
     }
-
-    private static Config Settings(ActorSystem system) => system.Settings.Config.GetConfig(Journal);
 
     private async IAsyncEnumerable<(WireWriter Batch, int Count)> BatchesAsync(IAsyncEnumerable<StoredItem> events)
     {

@@ -46,15 +46,12 @@ internal sealed class PluginReader(
         Queries is ICurrentPersistenceIdsQuery ids ? RunAsync(ids.CurrentPersistenceIds()) : AsyncEnumerable.Empty<string>();
 
     /// <summary>The events after an offset, in the order in which a projection gets them.</summary>
-    public IAsyncEnumerable<StoredItem> QueryAsync(string? tag, Offset offset)
-    {
-        var events = tag is null
-            ? (Queries as ICurrentAllEventsQuery)?.CurrentAllEvents(offset)
-            : (Queries as ICurrentEventsByTagQuery)?.CurrentEventsByTag(tag, offset);
-        return events is null
-            ? throw new ArgumentException($"{readJournalId} lacks the query {(tag is null ? "CurrentAllEvents" : "CurrentEventsByTag")}")
-            : RunAsync(events.Select(ItemOf));
-    }
+    public IAsyncEnumerable<StoredItem> QueryAsync(string? tag, Offset offset) => RunAsync(Query(tag, offset).Select(ItemOf));
+
+    public ValueTask<bool> HasEventAsync(string? tag, Offset after) => RunAsync(Query(tag, after).Take(1)).AnyAsync(cancellation);
+
+    public async Task<Offset?> LastOffsetAsync(string? tag) =>
+        (await RunAsync(Query(tag, Offset.NoOffset())).LastOrDefaultAsync(cancellation))?.Offset;
 
     public IAsyncEnumerable<StoredItem> AllAsync() => QueryAsync(tag: null, Offset.NoOffset());
 
@@ -108,6 +105,11 @@ internal sealed class PluginReader(
         string[] tags = [.. (one.Tags ?? []).Order(StringComparer.Ordinal)];
         return new StoredItem(one.PersistenceId, one.SequenceNr, one.Timestamp, value, manifest, tags);
     }
+
+    private Source<EventEnvelope, NotUsed> Query(string? tag, Offset offset) => (tag is null
+            ? (Queries as ICurrentAllEventsQuery)?.CurrentAllEvents(offset)
+            : (Queries as ICurrentEventsByTagQuery)?.CurrentEventsByTag(tag, offset))
+        ?? throw new ArgumentException($"{readJournalId} lacks the query {(tag is null ? "CurrentAllEvents" : "CurrentEventsByTag")}");
 
     // Leaving the stream costs a switch of threads, which a group shares.
     private async IAsyncEnumerable<T> RunAsync<T>(Source<T, NotUsed> source)

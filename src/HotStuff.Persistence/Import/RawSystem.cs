@@ -14,6 +14,9 @@ namespace HotStuff.Persistence;
 /// </summary>
 internal static class RawSystem
 {
+    /// <summary>The read journal of the target. That of the application may read another space.</summary>
+    public const string TargetQueries = "hotstuff-import-queries";
+
     // Akka's modules use these serializer ids. Sharding, for example, has stored events even if the importing system does not load it.
     private const int ReservedIds = 41;
 
@@ -21,6 +24,7 @@ internal static class RawSystem
     {
         var original = application.Settings.Config;
         var config = ConfigurationFactory.ParseString($$"""
+            {{TargetQueries}} { class = "{{typeof(ReadJournalProvider).AssemblyQualifiedName}}", write-plugin = "{{targetJournal}}" }
             akka {
               extensions = []
               log-dead-letters = off

@@ -50,7 +50,7 @@ public sealed class ImportFromSpaceTests
     }
 
     private static Task<ImportResult> ImportAsync(App app) => StoppedCaller.Start(CallerKind.Scheduler, () => HotStuffImport.RunAsync(
-        app.System, new ImportOptions { Journal = "old-journal", SnapshotStore = null, ReadJournal = "old-queries", PersistenceIds = [] })).Soon();
+        app.System, new ImportOptions { Journal = "old-journal", SnapshotStore = null, ReadJournal = "old-queries", PersistenceIds = [], Tags = [] })).Soon();
 
     private async Task WriteAsync(string one)
     {

@@ -61,6 +61,18 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Named_tags_are_right_although_the_envelopes_split_them()
+    {
+        var (sql, app) = (Start(OnSql), Start());
+        await (await sql.RecoverAsync("a")).PersistAsync(new Tagged("joined", ["x;y"]), new Tagged("single", ["x"]));
+
+        await ImportAsync(app, offsets: [new("x;y", Offset.Sequence(2)), new("x", Offset.Sequence(2))]);
+
+        Assert.Equal("joined", Assert.Single(await app.AllAsync(app.Queries.CurrentEventsByTag("x;y", null))).Event);
+        Assert.Equal("single", Assert.Single(await app.AllAsync(app.Queries.CurrentEventsByTag("x", null))).Event);
+    }
+
+    [Fact]
     public async Task An_import_resumes_among_events_highest_numbers_and_snapshots_and_stores_nothing_twice()
     {
         var (sql, app) = (await FillAsync(), Start());
@@ -158,6 +170,7 @@ public sealed class ImportTests : IAsyncLifetime
             SnapshotStore = snapshots,
             ReadJournal = queries,
             PersistenceIds = queries is null ? Ids : Ids[2..],
+            Tags = [],
             Offsets = offsets ?? [],
             Progress = progress,
         }).Soon();

@@ -1,0 +1,129 @@
+using Akka;
+using Akka.Persistence.Fsm;
+using Akka.Streams.Dsl;
+
+namespace HotStuff.Persistence.Tests;
+
+/// <summary>Imports from another space, through a read journal whose envelopes have no tags.</summary>
+public sealed class ImportOptionsTests : IAsyncLifetime
+{
+    private readonly Tap _link = new(new InMemoryClient(new EventStore()));
+    private readonly App _old;
+    private readonly App _app;
+
+    public ImportOptionsTests()
+    {
+        _old = new App(_link.Chain, "akka.persistence.hotstuff.space = old");
+        _app = new App(_link, $$"""
+            {{SettingsTests.Secret}}
+            akka.persistence { journal-plugin-fallback.serializer = secret, snapshot-store-plugin-fallback.serializer = secret }
+            old-journal { class = "HotStuff.Persistence.ChainJournal, HotStuff.Persistence", space = old }
+            old-snapshots { class = "HotStuff.Persistence.ChainSnapshotStore, HotStuff.Persistence", space = old }
+            old-queries { class = "HotStuff.Persistence.ReadJournalProvider, HotStuff.Persistence", write-plugin = old-journal }
+            tagless.class = "HotStuff.Persistence.Tests.TaglessQueries, HotStuff.Persistence.Tests"
+            akka.persistence.journal.second { class = "HotStuff.Persistence.ChainJournal, HotStuff.Persistence", space = second }
+            akka.persistence.snapshot-store.second { class = "HotStuff.Persistence.ChainSnapshotStore, HotStuff.Persistence", space = second }
+            """);
+    }
+
+    public async Task InitializeAsync() =>
+        await (await _old.RecoverAsync("a")).PersistAsync(new Tagged("1", ["red", "blue"]), new Tagged("2", ["red"]), new Pair(1, 2));
+
+    public Task DisposeAsync() => Task.WhenAll(_app.DisposeAsync().AsTask(), _old.DisposeAsync().AsTask());
+
+    [Fact]
+    public async Task Named_tags_and_those_of_projections_come_from_their_own_queries()
+    {
+        var result = await ImportAsync(["blue"], [new("red", Offset.Sequence(3)), new("unused", Offset.NoOffset())]);
+
+        Assert.Equal(["blue red", "red", ""], await _app.AllAsync(_app.Queries.CurrentAllEvents(null).Select(one => string.Join(' ', one.Tags))));
+        Assert.Equal(2, result.TaggedEvents);
+        Assert.Equal([Offset.Sequence(3), Offset.Sequence(0)], result.Offsets.Select(one => one.Offset));
+    }
+
+    [Theory]
+    [InlineData("Blue", "red", 1, "no event tagged \"Blue\"")]
+    [InlineData("blue", "Red", 1, "no event tagged \"Red\"")]
+    [InlineData("blue", "red", 4, "offset 4 for red is beyond.*pass 2$")]
+    public async Task A_wrong_tag_or_offset_is_refused_before_anything_is_copied(string tag, string projection, long offset, string reason)
+    {
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([tag], [new(projection, Offset.Sequence(offset))]));
+
+        Assert.Matches(reason, failure.Message);
+        Assert.Equal(0, _link.Count(EventOperation.Import));
+    }
+
+    [Fact]
+    public async Task A_tag_whose_query_has_another_order_is_an_error() =>
+        Assert.Contains("another order", (await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync(["reversed"], []))).Message);
+
+    [Fact]
+    public async Task The_serializer_of_Akkas_fallback_section_covers_imported_events()
+    {
+        await ImportAsync([], []);
+
+        Assert.False(IsReadable(EventOperation.Import));
+        Assert.Equal(["1", "2", new Pair(1, 2)], (await _app.RecoverAsync("a")).Events);
+    }
+
+    [Fact]
+    public async Task The_serializer_covers_the_data_in_Akkas_own_snapshots_whether_imported_or_saved()
+    {
+        var deliveries = new AtLeastOnceDeliverySnapshot(300, [new(7, _old.Journal.Path, new Pair(1, 2)), new(200, _old.Journal.Path, "text")]);
+        var state = new PersistentFSM.PersistentFSMSnapshot<Pair>("open", new Pair(3, 4), TimeSpan.FromSeconds(5));
+        Assert.True(await _old.SaveAsync("a", 3, day: 1, deliveries) && await _old.SaveAsync("b", 0, day: 1, state));
+
+        await ImportAsync([], []);
+        Assert.True(await _app.SaveAsync("c", 0, day: 1, state));
+
+        Assert.False(IsReadable(EventOperation.ReplaceSnapshot));
+        Assert.Equal(deliveries, (await _app.RecoverAsync("a")).Snapshot);
+        foreach (var id in (string[])["b", "c"])
+        {
+            Assert.True((await _app.RecoverAsync(id)).Snapshot
+                is PersistentFSM.PersistentFSMSnapshot<Pair> { StateIdentifier: "open", Data: Pair(3, 4), Timeout.TotalSeconds: 5 });
+        }
+    }
+
+    [Fact]
+    public async Task A_second_journal_is_imported_into_plugins_of_its_own()
+    {
+        await using var second = new App(_link, $"{SettingsTests.Secret}\nakka.persistence.hotstuff.space = second");
+        await (await _app.RecoverAsync("other")).PersistAsync("of the first journal");
+        await _old.SaveAsync("a", 2, day: 1, "state");
+
+        await ImportAsync([], [], target: "second");
+
+        Assert.True(await second.RecoverAsync("a") is { Snapshot: "state", Events: [Pair(1, 2)] });
+        await Assert.ThrowsAsync<ArgumentException>(() => ImportAsync([], [], target: "inmem"));
+    }
+
+    private bool IsReadable(EventOperation operation) => _link.Requests.Any(one => one.Operation == operation && one.Bytes.Span.IndexOf("Left"u8) >= 0);
+
+    private Task<ImportResult> ImportAsync(string[] tags, ProjectionOffset[] offsets, string target = "hotstuff") =>
+        HotStuffImport.RunAsync(_app.System, new ImportOptions
+        {
+            Journal = "old-journal",
+            SnapshotStore = "old-snapshots",
+            ReadJournal = "tagless",
+            PersistenceIds = ["b"],
+            Tags = tags,
+            Offsets = offsets,
+            TargetJournal = $"akka.persistence.journal.{target}",
+            TargetSnapshotStore = $"akka.persistence.snapshot-store.{target}",
+        }).Soon();
+}
+
+/// <summary>Like the read journals of MongoDB and of the older SQL plugins, it reports no tags in the query of all events.</summary>
+public sealed class TaglessQueries(ExtendedActorSystem system) : IReadJournalProvider, ICurrentAllEventsQuery, ICurrentEventsByTagQuery
+{
+    private HotStuffReadJournal Real => system.ReadJournalFor<HotStuffReadJournal>("old-queries");
+
+    public IReadJournal GetReadJournal() => this;
+
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) =>
+        Real.CurrentAllEvents(offset).Select(one => new EventEnvelope(one.Offset, one.PersistenceId, one.SequenceNr, one.Event, one.Timestamp, []));
+
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) =>
+        tag == "reversed" ? CurrentAllEvents(offset).Grouped(10).SelectMany(all => all.Reverse()) : Real.CurrentEventsByTag(tag, offset);
+}
