@@ -40,7 +40,7 @@ public sealed class CommandLineTests : IDisposable
 
         Assert.Contains("greeting", (await RunAsync("inspect @backup --genesis @genesis.json --machine events --json rows entries")).Succeeded());
         (await RunAsync("audit @archive --genesis @genesis.json --machine events --export @commands")).Succeeded();
-        Assert.Contains("SaveSnapshot", await File.ReadAllTextAsync(_folder.File("commands")));
+        Assert.Contains("ReplaceSnapshot", await File.ReadAllTextAsync(_folder.File("commands")));
         Assert.Contains("with --machine events", (await RunAsync($"{Node} --data @restored --machine kv")).FailedWith(2));
         File.Delete(_folder.File("restored/machine"));
         Assert.Contains("with --machine kv", (await RunAsync($"{Node} --data @restored --machine events")).FailedWith(2));
