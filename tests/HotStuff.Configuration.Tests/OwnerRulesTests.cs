@@ -26,7 +26,7 @@ public sealed class OwnerRulesTests
         ["new authority"] = terms => Swap(With(terms, Alpha with { Keys = [Alpha.Id, Fresh] }), Alpha.Id, Fresh),
         ["dormant authority"] = terms => Swap(With(terms, Alpha with { Keys = [Alpha.Id, Fresh] }), Alpha.Id, Gamma.Id),
         ["new identity key"] = terms => terms with { Validators = terms.Validators.SetItem(0, NodeOf(0, 4)) },
-        ["new replica"] = terms => With(terms, Alpha with { Replicas = [new(0), new(4)] }) with { Validators = terms.Validators.Add(NodeOf(4, 4)), NextReplica = 5 },
+        ["new replica"] = terms => With(terms, Alpha with { Replicas = [new(0), new(4)] }) with { Validators = terms.Validators.RemoveAt(0).Add(NodeOf(4, 4)), NextReplica = 5 },
         ["new observer"] = terms => With(terms, Alpha with { Replicas = [new(0), new(4)] }) with { Observers = [NodeOf(4, 4)], NextReplica = 5 },
         ["future replica"] = terms => With(terms, Gamma with { Replicas = [new(3), new(4)] }),
         ["swapped replicas"] = terms => With(terms, Alpha with { Replicas = Gamma.Replicas }, Gamma with { Replicas = Alpha.Replicas }),
@@ -47,7 +47,7 @@ public sealed class OwnerRulesTests
     [InlineData("dormant authority", "alpha must approve")]
     [InlineData("new identity key", "alpha must approve")]
     [InlineData("new replica", "alpha must approve")]
-    [InlineData("new observer", "alpha must approve")]
+    [InlineData("new observer", "no signature can show")]
     [InlineData("future replica", "does not exist yet")]
     [InlineData("swapped replicas", "alpha must keep")]
     [InlineData("shared replica", "r3 is listed twice")]
@@ -161,6 +161,70 @@ public sealed class OwnerRulesTests
     }
 
     [Fact]
+    public void A_node_without_an_owner_cannot_name_itself_once_the_chain_has_a_list()
+    {
+        var (current, named) = SelfNamed(Listed);
+
+        Assert.Contains("no signature can show", ProblemOf(current, named), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_first_list_names_a_node_that_joined_later_only_if_the_approver_vouches()
+    {
+        var (current, named) = SelfNamed(Unlisted);
+
+        Assert.EndsWith("add --vouch-for omega", OwnerRules.WhyNotApprove(current.Terms, named, Founders, []), StringComparison.Ordinal);
+        Assert.Null(OwnerRules.WhyNotApprove(current.Terms, named, Founders, ["omega"]));
+        Assert.Contains(EpochReview.Changes(current.Terms, named, Founders), line => line.StartsWith("warning: only r4 itself", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void An_honest_draft_vouches_for_a_member_that_joined_without_an_entry() => Assert.All([Unlisted, Listed], chain =>
+    {
+        var (current, named) = SelfNamed(chain);
+
+        var drafted = Draft(current, new() { Filed = named.MemberFiles }).Configuration.Terms;
+
+        Assert.Equal("omega", Assert.Single(drafted.Vouched));
+        Assert.Null(ProblemOf(current, drafted));
+    });
+
+    [Fact]
+    public void Replicas_reject_a_joiner_in_the_entry_of_a_node_that_takes_its_name_now_or_took_it_earlier() => Assert.All([Unlisted, Listed], chain =>
+    {
+        var (current, named) = SelfNamed(chain);
+        var earlier = EpochConfiguration.Create("earlier", named);
+
+        Assert.Contains("no signature can show", ProblemOf(current, WithJoiner(named), absent: 5), StringComparison.Ordinal);
+        Assert.Contains("no signature can show", ProblemOf(earlier, WithJoiner(After(earlier)), absent: 5), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_joiner_refuses_an_entry_with_the_node_or_the_authority_of_another()
+    {
+        var joiner = FileOf("omega", 5, 5).Verify("file");
+        var shared = WithJoiner(SelfNamed(Listed).Named);
+        var superseded = With(shared, new ListedOwner(Fresh, "omega", [Fresh, $"{Authorities[4]}"], [new(5)]));
+
+        Assert.Contains("also gives r4 to omega", RefusalOf(shared), StringComparison.Ordinal);
+        Assert.Contains("does not give omega its own", RefusalOf(superseded), StringComparison.Ordinal);
+
+        string? RefusalOf(EpochTerms terms) => Record.Exception(() => joiner.RequireUnchanged("draft", terms, terms.Observers[1]))?.Message;
+    }
+
+    [Fact]
+    public void An_approval_has_the_name_of_an_owner_only_if_a_current_key_has_signed_it()
+    {
+        Validator[] validators = [NodeOf(0, 5), NodeOf(2, 2), NodeOf(3, 3), NodeOf(4, 4)];
+        var draft = Draft(Listed, new() { Replacements = [(new(1), new(4))] }, validators);
+
+        var signed = validators.Aggregate(draft, Approved);
+
+        Assert.Equal("approved by the new key of r0, r2 (delta), r3 (gamma), r4", EpochReview.ApprovedBy(signed, Listed, Founders));
+        Assert.Equal("approved by r0, r2, r3, r4", EpochReview.ApprovedBy(signed, null, Founders));
+    }
+
+    [Fact]
     public void A_newcomer_cannot_have_the_name_of_an_owner_and_a_similar_one_causes_a_warning()
     {
         Validator[] validators = [.. Listed.Validators, NodeOf(4, 4)];
@@ -219,6 +283,28 @@ public sealed class OwnerRulesTests
     private static EpochTerms Swap(EpochTerms terms, string removed, string added) =>
         terms with { Limits = terms.Limits with { Authorities = new(terms.Limits.Authorities!.Keys.Replace(removed, added)) } };
 
+    /// <summary>An epoch with the observer r4, which has no owner, and a draft in which r4 calls itself omega.</summary>
+    private static (EpochConfiguration Current, EpochTerms Named) SelfNamed(EpochConfiguration chain)
+    {
+        var current = NextEpoch.DraftWithObservers(chain, [NodeOf(4, 4)]).Configuration;
+        var file = FileOf("omega", 4, 4);
+        return (current, With(After(current), file.AsOwnerOf(new(4))) with { MemberFiles = [file] });
+    }
+
+    /// <summary>Adds the node and the authority of the real omega to the entry with its name.</summary>
+    private static EpochTerms WithJoiner(EpochTerms terms)
+    {
+        var entry = terms.Limits.Owners.Named("omega")!;
+        return With(terms, entry with { Keys = entry.Keys.Add(Fresh), Replicas = entry.Replicas.Add(new(5)) }) with { Observers = terms.Observers.Add(NodeOf(5, 5)), NextReplica = 6 };
+    }
+
+    private static NextEpoch Approved(NextEpoch next, Validator node)
+    {
+        var secret = Secrets.First(one => Ed25519Keys.PublicKeyOf(one) == node.IdentityKey);
+        using var signer = new ReplicaKeys(Unlisted.ChainId, SignatureSuites.Get("ed25519"), node.Replica, secret, SHA256.HashData(secret)).CreateSigner();
+        return next.Approve(signer);
+    }
+
     /// <summary>What a replica says to a change that all keys of both epochs but one have approved.</summary>
     private static string? ProblemOf(EpochConfiguration current, EpochTerms terms, int absent = 0)
     {
@@ -233,11 +319,7 @@ public sealed class OwnerRulesTests
         }
 
         foreach (var node in current.Terms.Nodes.Union(terms.Nodes).Where(node => node.IdentityKey != NodeOf(0, absent).IdentityKey))
-        {
-            var secret = Secrets.First(one => Ed25519Keys.PublicKeyOf(one) == node.IdentityKey);
-            using var signer = new ReplicaKeys(current.ChainId, SignatureSuites.Get("ed25519"), node.Replica, secret, SHA256.HashData(secret)).CreateSigner();
-            next = next.Approve(signer);
-        }
+            next = Approved(next, node);
 
         var problem = next.Problem(current);
         Assert.Equal(problem is null, new ApprovedChanges(current, 1).IsApproved(next.ToChange(current.Limits)));

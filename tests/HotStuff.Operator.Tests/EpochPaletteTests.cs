@@ -152,7 +152,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Save(NextEpoch.After(Current, terms with { Limits = limits, Vouched = ["alpha"] }));
 
         Assert.EndsWith("add --vouch-for alpha", await ProblemAsync("epoch approve epoch-1.json"), StringComparison.Ordinal);
-        Assert.Contains("approved by r1 (alpha)", await LinesAsync("epoch approve epoch-1.json --vouch-for alpha"));
+        Assert.Contains("approved by r1", await LinesAsync("epoch approve epoch-1.json --vouch-for alpha"));
     }
 
     [Fact]

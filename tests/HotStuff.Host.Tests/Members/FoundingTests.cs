@@ -240,7 +240,8 @@ public sealed class FoundingTests : IDisposable
 
         var replaced = Draft(EpochConfiguration.Of(Genesis.Load(_owners.Genesis)), new MemberDraft([second], [first]));
         replaced.Save(renewed.FileOf("beta", "epoch-1.json"));
-        (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
+        var shown = (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
+        Assert.Contains($"go on only if its key {first.Authority} is or was yours", shown, StringComparison.Ordinal);
         var removed = Draft(replaced, new MemberDraft([], [first]));
 
         Assert.Equal(first.Authority, replaced.Limits.Owners.IdOf(second.Authority!));

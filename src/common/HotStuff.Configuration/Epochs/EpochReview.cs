@@ -20,13 +20,13 @@ internal static class EpochReview
     public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next, params IReadOnlyList<UnverifiedMember> founders)
     {
         var names = NamesIn(next, founders);
-        var contradictions = OwnerRules.Contradictions(current, next, founders).Select(one => one.Text);
+        var unproven = OwnerRules.Unproven(current, next, founders).Select(one => one.Text);
         var differences = Differences(PlainTerms.Of(current.Lasting()), PlainTerms.Of(next), next, names);
         return
         [
             $"changes from epoch {current.Epoch.Number}:{(differences.Count == 0 ? " none" : "")}",
             .. differences.Select(difference => $"  {difference}"),
-            .. EpochWarnings.Of(current, next, names).Concat(contradictions).Select(warning => $"warning: {warning}"),
+            .. EpochWarnings.Of(current, next, names).Concat(unproven).Select(warning => $"warning: {warning}"),
         ];
     }
 
@@ -45,12 +45,18 @@ internal static class EpochReview
             : $"its digest is {next.Digest}, not {PlainTerms.Shown(digest)}, so nothing was signed; review the file again";
 
     /// <summary>Names the replicas with a valid approval. A drafter can write any others into the file.</summary>
+    /// <remarks>Only a current key speaks for an owner: the drafter chooses the next epoch's keys and names.</remarks>
     public static string ApprovedBy(
         NextEpoch next, EpochConfiguration? current, IEnumerable<UnverifiedMember> founders, params IEnumerable<ReplicaId> signedHere)
     {
-        var approvers = next.ApprovedBy(next.Configuration).Union(current is null ? [] : next.ApprovedBy(current)).Union(signedHere);
-        var names = NamesIn(next.Configuration.Terms, founders);
-        return $"approved by {string.Join(", ", approvers.Order().Select(names.Label).DefaultIfEmpty("nobody"))}";
+        var proven = current?.Terms.Nodes.Select(node => node.Replica).Where(node => next.HasApproved(node, current)).ToList() ?? [];
+        var approvers = next.ApprovedBy(next.Configuration).Union(proven).Union(signedHere);
+        var names = current is null ? OwnerNames.None : NamesIn(current.Terms, founders);
+        return $"approved by {string.Join(", ", approvers.Order().Select(Label).DefaultIfEmpty("nobody"))}";
+
+        string Label(ReplicaId node) => proven.Contains(node) ? names.Label(node)
+            : current?.FindNode(node) is null ? $"{node}"
+            : $"the new key of {node}";
     }
 
     public static OwnerNames NamesIn(EpochTerms terms, IEnumerable<UnverifiedMember> founders) =>

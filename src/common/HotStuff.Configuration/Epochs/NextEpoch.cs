@@ -251,7 +251,7 @@ public sealed class NextEpoch
     }
 
     /// <summary>Unlike a quorum, an owner's consent can come from its observer.</summary>
-    private bool HasApproved(ReplicaId node, EpochConfiguration epoch) =>
+    internal bool HasApproved(ReplicaId node, EpochConfiguration epoch) =>
         (epoch.Find(node) is null ? epoch.ObserverIdentities : epoch.Identities) is { } keys
         && Approvals.Any(approval => approval.Signer == node && keys.Verify(node, Statement, approval.Signature));
 

@@ -123,10 +123,8 @@ internal sealed class Member
             throw new ConfigurationProblemException($"{source}: the {changed} of {validator.Replica} is not the one that {Name} signed");
         if (Authority is not null && !terms.Observers.Contains(validator) && terms.Limits.Authorities?.Keys.Contains(Authority) != true)
             throw new ConfigurationProblemException($"{source}: the authority of {Name} is not among the chain's authorities");
-        var owners = terms.Limits.Owners;
-        if (!owners.IsEmpty
-            && (owners.Of(validator.Replica)?.Name != Name || (Authority is not null && owners.Of(Authority)?.Name != Name)))
-            throw new ConfigurationProblemException($"{source}: the list of owners does not give {Name} its own replica and authority");
+        if (!terms.Limits.Owners.IsEmpty && WhyNotOwnEntry(terms, validator.Replica) is { } problem)
+            throw new ConfigurationProblemException($"{source}: {problem}");
     }
 
     /// <summary>A loopback host would make the other members' replicas connect to ports of their own machines.</summary>
@@ -134,6 +132,15 @@ internal sealed class Member
     {
         if (HostNames.IsLoopback(Address.Host) && !others.All(other => HostNames.IsLoopback(other.Address.Host)))
             throw new ConfigurationProblemException($"the host of {Name} is {Address.Host}; allowed: {AllowedHost}");
+    }
+
+    private string? WhyNotOwnEntry(EpochTerms terms, ReplicaId own)
+    {
+        if (terms.Limits.Owners.Of(own) is not { } entry || entry.Name != Name || (Authority is not null && entry.Authority != Authority))
+            return $"the list of owners does not give {Name} its own replica and authority";
+        return terms.Nodes.FirstOrDefault(node => node.Replica != own && entry.Replicas.Contains(node.Replica)) is { } other
+            ? $"the list of owners also gives {other.Replica} to {Name}, so whoever holds its key could replace the keys of {Name}"
+            : null;
     }
 
     private JsonObject Content()

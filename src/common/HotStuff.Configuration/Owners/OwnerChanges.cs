@@ -110,7 +110,7 @@ internal sealed record OwnerChanges
             && owner.Continues(shown));
         var filed = next with { MemberFiles = [.. files.DistinctBy(file => file.Name, StringComparer.Ordinal)], Vouched = [] };
         var unsigned = OwnerTransition.AllOf(current, filed).Where(owner => owner.NeedsVouching).Select(owner => owner.After.Name);
-        var contradicting = OwnerRules.Contradictions(current, filed, Founders).Select(one => one.Name);
-        return filed with { Vouched = [.. new SortedSet<string>([.. VouchedFor, .. unsigned, .. contradicting], StringComparer.Ordinal)] };
+        var unproven = OwnerRules.Unproven(current, filed, Founders).Select(one => one.Name);
+        return filed with { Vouched = [.. new SortedSet<string>([.. VouchedFor, .. unsigned, .. unproven], StringComparer.Ordinal)] };
     }
 }

@@ -49,13 +49,30 @@ internal static class OwnerRules
                 + $"confirm the digest with the owner over another channel, and then add --vouch-for {names}";
         }
 
-        return Contradictions(current, next, founders).Select(one => $"{one.Text}, so nothing was signed").FirstOrDefault();
+        var unconfirmed = SelfNamed(current, next, founders).Where(one => !vouchedFor.Contains(one.Name, StringComparer.Ordinal));
+        return Contradictions(current, next, founders).Select(one => $"{one.Text}, so nothing was signed")
+            .Concat(unconfirmed.Select(one => $"{one.Text}, so nothing was signed; "
+                + $"confirm the digest with the owner over another channel, and then add --vouch-for {one.Name}"))
+            .FirstOrDefault();
     }
+
+    /// <summary>Finds the new entries that the founders' member files do not support, and for which the draft does not vouch.</summary>
+    public static IEnumerable<(string Name, string Text)> Unproven(
+        EpochTerms current, EpochTerms next, IEnumerable<UnverifiedMember> founders) =>
+        Contradictions(current, next, founders).Concat(SelfNamed(current, next, founders));
+
+    private static IEnumerable<(string Name, string Text)> SelfNamed(
+        EpochTerms? current, EpochTerms next, IEnumerable<UnverifiedMember> founders) =>
+        from member in next.MemberFiles
+        let node = current is null ? null : member.NodeIn(current)
+        where node is not null && !next.Vouched.Contains(member.Name) && !founders.Any(founder => founder.Name == member.Name)
+        let name = PlainTerms.Shown(member.Name)
+        select (name, $"only {node} itself says that it belongs to {name}, which is not a founder in your genesis file");
 
     /// <summary>
     /// Finds the entries that take only part of an unlisted founder: its name, id or replica. Anybody can sign a member file with any name.
     /// </summary>
-    public static IEnumerable<(string Name, string Text)> Contradictions(
+    private static IEnumerable<(string Name, string Text)> Contradictions(
         EpochTerms? current, EpochTerms next, IEnumerable<UnverifiedMember> founders) =>
         from founder in UnverifiedMember.AsFounders(founders)
         where current?.Limits.Owners.All.Any(founder.Overlaps) != true

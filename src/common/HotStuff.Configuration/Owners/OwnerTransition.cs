@@ -42,7 +42,11 @@ internal sealed class OwnerTransition(EpochTerms current, EpochTerms next, Liste
     /// <summary>Whether no signature of the owner could justify this transition.</summary>
     public bool NeedsVouching => Before is null
         || (NewHolders.Any() && !Approvers.Any())
-        || after.Replicas.Except(Before.Replicas).Any(replica => replica.Index < current.NextReplica);
+        || after.Replicas.Except(Before.Replicas).Any(replica => replica.Index < current.NextReplica)
+        || GainsNode;
+
+    // An owner may replace its nodes. A further one could be a joining member's, for which the others could then consent.
+    private bool GainsNode => next.Nodes.Count(node => after.Replicas.Contains(node.Replica)) > Math.Max(1, Approvers.Count());
 
     public static IEnumerable<OwnerTransition> AllOf(EpochTerms current, EpochTerms next) =>
         next.Limits.Owners.All.Select(owner => new OwnerTransition(current, next, owner));
@@ -54,8 +58,9 @@ internal sealed class OwnerTransition(EpochTerms current, EpochTerms next, Liste
     {
         if (next.MemberFiles.FirstOrDefault(one => one.Name == name) is not { } file)
             return null;
+        // A node can sign any name. Only the first list takes its word, because the approvers compare that list with the founders.
         if (file.NodeIn(current) is { } existing)
-            return file.AsOwnerOf(existing);
+            return current.Limits.Owners.IsEmpty ? file.AsOwnerOf(existing) : null;
         // A member file never expires, so whoever finds its retired identity key must not get an existing authority with it.
         return file.NodeIn(next) is { } added && added.Index >= current.NextReplica && !file.AsOwnerOf(added).HasAuthorityIn(current.Limits)
             ? file.AsOwnerOf(added)

@@ -61,6 +61,8 @@ internal sealed class Operator
             _world.AddNode(keys.CreateSigner(), joins: null);
     }
 
+    public ReplicaKeys FirstKeysOf(ReplicaId founder) => _founders[founder.Index];
+
     public void Distribute(ReplicaMoves moves) => Distributed = Distributed.With(moves);
 
     /// <summary>Null if the chain has no authorities.</summary>

@@ -9,6 +9,7 @@ namespace HotStuff.NodeSimulation;
 internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
 {
     private const string Victim = "victim";
+    private const string Joiner = "joiner";
 
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
@@ -32,7 +33,8 @@ internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
         using var own = world.Operator.NewKeys(replica);
         foreach (var (what, terms) in Forgeries(wanted.Configuration.Terms, victim, own))
         {
-            if (OwnerRules.WhyNotApprove(current.Terms, terms, founders: [], vouchedFor: []) is not null)
+            // Approvers who do not know the current epoch check the least, which leaves the most to the replicas.
+            if (OwnerRules.WhyNotApprove(current: null, terms, founders: [], vouchedFor: []) is not null)
             {
                 world.Count("takeovers not signed");
                 continue;
@@ -49,17 +51,29 @@ internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
         }
     });
 
-    private static IEnumerable<(string What, EpochTerms Terms)> Forgeries(EpochTerms terms, ListedOwner victim, ReplicaSigner own)
+    private IEnumerable<(string What, EpochTerms Terms)> Forgeries(EpochTerms terms, ListedOwner victim, ReplicaSigner own)
     {
         var owners = terms.Limits.Owners.With(victim with { Keys = victim.Keys.Add(own.IdentityKey) });
         var replaced = terms with { Limits = terms.Limits with { Owners = owners, Authorities = new([own.IdentityKey]) } };
         yield return ("replaces an owner's authority", replaced);
         yield return ("vouches for a new authority", replaced with { Vouched = [Victim] });
         yield return ("drops the list of owners", terms with { Limits = terms.Limits with { Owners = OwnerList.Empty } });
+        yield return ("lists a joining member's authority under the drafter's replica", WithJoiner(terms, own.IdentityKey));
         if (terms.Validators.FirstOrDefault(validator => validator.Replica == own.Replica) is { } seat)
         {
             var taken = terms.Validators.Replace(seat, seat with { IdentityKey = own.IdentityKey });
             yield return ("replaces the key with which an owner consents", terms with { Validators = taken });
         }
+    }
+
+    /// <summary>The member's replica, which has no owner, signs a file with the joiner's name, and so consents for the joiner.</summary>
+    private EpochTerms WithJoiner(EpochTerms terms, string authority)
+    {
+        var replica = world.Member!.Node.Id;
+        var identity = world.Operator.FirstKeysOf(replica).Identity;
+        var file = UnverifiedMember.Of(
+            Member.Sign(Joiner, "ed25519", Operator.AddressOf(replica.Index), identity, shareKey: authority, authority: null));
+        var owners = terms.Limits.Owners.With(file.AsOwnerOf(replica) with { Keys = [authority] });
+        return terms with { Limits = terms.Limits with { Owners = owners }, MemberFiles = [file] };
     }
 }
