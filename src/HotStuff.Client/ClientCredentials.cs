@@ -108,10 +108,12 @@ internal sealed class GrantedKey(ClientKey key, ClientGrant grant)
     /// <summary>Builds the command that binds the grant to a session.</summary>
     public byte[] UseIn(ChainId chain, ClientId session) => RightsCommand.UseGrant(chain, session, grant, statement => key.Sign(statement));
 
+    public bool HasAuthorityIn(EpochConfiguration epoch) => epoch.Limits.Authorities?.Contains(grant.Authority.Span) == true;
+
     /// <summary>Returns the rest of the sentence "the grant ..." if the epoch's replicas would deny it; otherwise null.</summary>
     public string? WhyUnfitFor(EpochConfiguration epoch) =>
         !grant.IsSigned(epoch.ChainId, new ClientKeys().Verify) ? "is not signed for this chain"
-        : epoch.Limits.Authorities?.Contains(grant.Authority.Span) != true ? $"is from no authority of epoch {epoch.Epoch.Number}"
+        : !HasAuthorityIn(epoch) ? $"is from no authority of epoch {epoch.Epoch.Number}"
         : null;
 }
 

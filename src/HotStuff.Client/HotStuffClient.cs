@@ -336,17 +336,18 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
 
     Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => _connection.Subscriptions.TryOpen(topic, after, ClientId);
 
-    /// <summary>Retries once if the replicas have forgotten the client's grant.</summary>
+    /// <summary>Retries once if the replicas have forgotten the client's grant, or if a denied one has been renewed.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)
     {
         await CallerContext.LeaveAsync();
+        var grant = _connection.Commands.Grant;
         try
         {
             return await ask(atLeast);
         }
         catch (HotStuffClientException denied) when (denied.Reason == ClientFailure.Denied)
         {
-            if (!await _connection.Commands.UseGrantAgainAsync(denied, cancellation))
+            if (!await _connection.Commands.UseGrantAgainAsync(denied, grant, cancellation))
                 throw;
             // Ask again, for a state that is recent enough to include the renewed grant.
             var used = _connection.Commands.Executed;

@@ -193,6 +193,43 @@ public sealed class GrantTests : IDisposable
         Assert.Equal(1, await Counter.AddAsync(client, 1).Soon());
     }
 
+    [Fact]
+    public async Task No_query_is_denied_while_an_epoch_replaces_the_authority_of_a_renewed_grant()
+    {
+        using var host = await StartAsync();
+        await using var client = await HotStuffClient.ConnectAsync(Options).Soon();
+        using var successor = ClientKey.Create(_files.File("successor.key"));
+        WriteGrant(days: 365, successor);
+        var session = client.ClientId;
+        var readers = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (client.ClientId == session)
+                await client.QueryAsync(new byte[8]);
+        }));
+
+        ReplaceAuthority(host, successor);
+
+        Assert.Null(await Record.ExceptionAsync(() => readers.Soon()));
+    }
+
+    [Fact]
+    public async Task Requests_fail_with_the_reason_for_which_the_grant_of_their_session_was_denied()
+    {
+        using var host = _chain.Host();
+        await host.StartAsync();
+        await using var client = await HotStuffClient.ConnectAsync(Options).Soon();
+        using var stranger = ClientKey.Create(_files.File("stranger.key"));
+        var session = client.ClientId;
+        WriteGrant(days: 365, stranger);
+        _time.Advance(TimeSpan.FromDays(21));
+        await Eventually.Holds(() => client.ClientId != session);
+
+        var command = await Assert.ThrowsAsync<HotStuffClientException>(() => Counter.AddAsync(client, 1).Soon());
+        var query = await Assert.ThrowsAsync<HotStuffClientException>(() => client.QueryAsync(new byte[8]).Soon());
+
+        Assert.All([command, query], denied => Assert.Equal("denied: who gave shop its rights is no authority of this epoch", denied.Message));
+    }
+
     private static async Task<string?> ProblemAsync(IHost host)
     {
         var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync().Soon();

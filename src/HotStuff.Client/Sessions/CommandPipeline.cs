@@ -32,6 +32,7 @@ internal sealed class CommandPipeline : IDisposable
     private readonly CommandWindow _window;
     private readonly SessionLifecycle _sessions;
     private readonly EarlyReplies _early = new();
+    private TaskCompletionSource _epochLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _repliesCounted;
     private long _rejections;
 
@@ -52,7 +53,7 @@ internal sealed class CommandPipeline : IDisposable
         _batcher = new CommandBatcher(options, _lock, links, _limits, _window, _sender);
         _admission = new AdmissionQueue(options, _window, _batcher, ticks);
         _verifier = new ReplyVerifier(options.Genesis, IsNeeded);
-        var grants = new GrantPresenter(options, _lock, _batcher, _admission);
+        var grants = new GrantPresenter(options, _lock, _window, _batcher, _admission);
         _sessions = new SessionLifecycle(options, _lock, links, heights, queries, _window, _batcher, _admission, grants);
     }
 
@@ -68,6 +69,16 @@ internal sealed class CommandPipeline : IDisposable
         {
             lock (_lock)
                 return _window.Executed;
+        }
+    }
+
+    /// <inheritdoc cref="SessionLifecycle.Grant"/>
+    public GrantedKey? Grant
+    {
+        get
+        {
+            lock (_lock)
+                return _sessions.Grant;
         }
     }
 
@@ -178,11 +189,13 @@ internal sealed class CommandPipeline : IDisposable
     }
 
     /// <summary>Presents the grant again after a denied query: the session may have expired, which only a command detects.</summary>
-    /// <returns>Whether to retry the query.</returns>
-    public async Task<bool> UseGrantAgainAsync(HotStuffClientException denied, CancellationToken cancellation)
+    /// <returns>Whether to retry the query, which was sent with the grant <paramref name="used"/>.</returns>
+    public async Task<bool> UseGrantAgainAsync(HotStuffClientException denied, GrantedKey? used, CancellationToken cancellation)
     {
-        if (_sessions.Grant is null || !GrantPresenter.IsGrantMissing(denied))
+        if (_sessions.Grant is null || used is null)
             return false;
+        if (!GrantPresenter.IsGrantMissing(denied))
+            return await UseRenewedGrantAsync(denied, used, cancellation);
         var identity = _batcher.Identity;
         Task begun;
         lock (_lock)
@@ -315,6 +328,8 @@ internal sealed class CommandPipeline : IDisposable
             if (next.Epoch <= left)
                 return left;
             _links.Enter(next);
+            _epochLeft.TrySetResult();
+            _epochLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
             _window.Enter(next.Committee.OneHonest);
             _window.MaxSpan = next.Configuration.Limits.ClientWindow;
             _window.Replicas = next.Committee.Size;
@@ -371,6 +386,7 @@ internal sealed class CommandPipeline : IDisposable
         lock (_lock)
         {
             _admission.ClosedBy = new HotStuffClientException(ClientFailure.Closed, "the client was disposed");
+            _epochLeft.TrySetResult();
             _batcher.Flush();
             _batcher.FailAll(ClientFailure.Closed, deliveries);
             _admission.AbandonAll(ClientFailure.Closed, deliveries);
@@ -395,6 +411,25 @@ internal sealed class CommandPipeline : IDisposable
         await CallerContext.LeaveAsync();
         await using var registration = cancellation.UnsafeRegister(_ => Cancel(submission, cancellation), null);
         await submission.Done.Task;
+    }
+
+    /// <summary>Waits for the session of a grant that replaces the denied one; false if there is no such grant.</summary>
+    private async Task<bool> UseRenewedGrantAsync(HotStuffClientException denied, GrantedKey used, CancellationToken cancellation)
+    {
+        // The denial can overtake the proof of its epoch, for which the grant of a new authority waits.
+        Task entered;
+        lock (_lock)
+        {
+            var isBehind = GrantPresenter.IsAuthorityMissing(denied) && used.HasAuthorityIn(_links.Current.Configuration);
+            entered = isBehind ? _options.Runtime.Relay(_epochLeft.Task) : Task.CompletedTask;
+        }
+
+        await WaitForSessionAsync(entered, cancellation);
+        RefreshGrant();
+        if (_options.Credentials?.File.InUse == used)
+            return false;
+        await WaitForSessionAsync(Begun, cancellation);
+        return true;
     }
 
     private void Cancel(Submission submission, CancellationToken cancellation)
@@ -506,7 +541,7 @@ internal sealed class CommandPipeline : IDisposable
 
         // The height does not reveal every lag: a grant's result has none if the replicas had already evicted it.
         var hasCredentials = _options.Credentials is not null;
-        if (hasCredentials && rejected.Text is RightsCommand.NoGrant && !Begun.IsFaulted)
+        if (hasCredentials && rejected.Text is RightsCommand.NoGrant && _window.GrantDenial is null && !Begun.IsFaulted)
             return;
         _window.VoteDenied(position, segment, rejected.Text, rejected.Rights.Final || !hasCredentials, deliveries);
         _admission.Admit();

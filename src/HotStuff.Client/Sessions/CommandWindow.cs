@@ -52,6 +52,9 @@ internal sealed class CommandWindow(int capacity, int needed)
     /// <summary>Whether replicas reject this session's sequence numbers, or executed other commands under them.</summary>
     public bool IsSpent { get; private set; }
 
+    /// <summary>Why the session's grant was denied. Its commands fail with this reason, since replicas only say that it has none.</summary>
+    public string? GrantDenial { get; set; }
+
     /// <summary>Returns the new command's sequence number. The window must have capacity.</summary>
     public long Add(object owner, long tag, int index)
     {
@@ -76,6 +79,7 @@ internal sealed class CommandWindow(int capacity, int needed)
     {
         Oldest = Next = 1;
         IsSpent = false;
+        GrantDenial = null;
     }
 
     /// <summary>Raises <see cref="Executed"/> to a height that an honest replica has reached.</summary>
@@ -198,7 +202,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(sequence);
             if (!ReferenceEquals(slot.Segment, segment))
                 continue;
-            (slot.Owner as TaskCompletionSource<CommandResult>)?.TrySetException(Failures.Denied(answer.Result.Span, mayRun: !isFinal));
+            (slot.Owner as TaskCompletionSource<CommandResult>)?.TrySetException(Failures.Denied(ResultOf(answer).Span, mayRun: !isFinal));
             // A sink sees only the failure, which must then leave the outcome open.
             Decide(ref slot, sequence, answer, isFinal ? ClientFailure.Denied : ClientFailure.SessionExpired, deliveries);
         }
@@ -297,12 +301,18 @@ internal sealed class CommandWindow(int capacity, int needed)
         _undecided--;
         if (--slot.Segment!.Undecided == 0)
             Decided?.Invoke(slot.Segment);
+        var result = ResultOf(answer);
         if (slot.Owner is { } owner)
-            deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, answer.Status, answer.Result, failure), answer.Height);
+            deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, answer.Status, result, failure), answer.Height);
         if (slot.HasRivals)
             _rivals.Remove(sequence);
         slot = default;
     }
+
+    private ReadOnlyMemory<byte> ResultOf(in Answer answer) =>
+        answer.Status == CommandStatus.Denied && GrantDenial is { } cause && Ascii.Equals(answer.Result.Span, RightsCommand.NoGrant)
+            ? Encoding.UTF8.GetBytes(cause)
+            : answer.Result;
 
     private void Advance()
     {

@@ -7,6 +7,8 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Creates the client's exceptions, with one-line messages.</summary>
 internal static class Failures
 {
+    private const string DeniedPrefix = "denied: ";
+
     public static HotStuffClientException OfCommand(ClientFailure reason, long sequence) => new(reason, reason switch
     {
         ClientFailure.TimedOut => $"command {sequence} got no result from f+1 replicas in time; it may still be executed",
@@ -26,7 +28,11 @@ internal static class Failures
         new(ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time") { MayHaveRun = false };
 
     public static HotStuffClientException Denied(ReadOnlySpan<byte> reason, bool mayRun = false) =>
-        new(ClientFailure.Denied, $"denied: {Encoding.UTF8.GetString(reason)}") { MayHaveRun = mayRun };
+        new(ClientFailure.Denied, DeniedPrefix + Encoding.UTF8.GetString(reason)) { MayHaveRun = mayRun };
+
+    /// <summary>The replicas' reason for a denial; null for another failure.</summary>
+    public static string? DenialIn(Exception failure) =>
+        failure.Message.StartsWith(DeniedPrefix, StringComparison.Ordinal) ? failure.Message[DeniedPrefix.Length..] : null;
 
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {

@@ -4,13 +4,17 @@ namespace HotStuff.Client.Sessions;
 
 /// <summary>Presents the client's grant, which must be the first command of each session on a chain with authorities.</summary>
 /// <remarks><paramref name="gate"/> is the lock of <see cref="CommandPipeline"/>.</remarks>
-internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBatcher batcher, AdmissionQueue admission)
+internal sealed class GrantPresenter(
+    ClientOptions options, Lock gate, CommandWindow window, CommandBatcher batcher, AdmissionQueue admission)
 {
     // How often a grant is presented that the replicas reject. One attempt may not suffice, because they limit the grants per block.
     private const int MaxAttempts = 10;
 
     /// <summary>Whether the replicas denied a request because they know no grant of the session.</summary>
     public static bool IsGrantMissing(HotStuffClientException problem) => IsDenied(problem, RightsCommand.NoGrant);
+
+    /// <summary>Whether the replicas denied a request because their epoch lacks the authority of the session's grant.</summary>
+    public static bool IsAuthorityMissing(HotStuffClientException problem) => IsDenied(problem, RightsCommand.NoAuthority);
 
     /// <summary>
     /// Presents the grant in a new session. Other commands wait until the task completes, because they could overtake the grant. Requires
@@ -34,7 +38,7 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
             try
             {
                 await completion.Task;
-                ReleaseWaiting(identity);
+                ReleaseWaiting(identity, denial: null);
                 return;
             }
             catch (HotStuffClientException problem) when (
@@ -48,9 +52,9 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
             {
                 // The answer was lost, or the block had too many grants.
             }
-            catch
+            catch (Exception failure)
             {
-                ReleaseWaiting(identity);
+                ReleaseWaiting(identity, Failures.DenialIn(failure));
                 throw;
             }
         }
@@ -59,12 +63,13 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
     private static bool IsDenied(HotStuffClientException problem, string reason) =>
         problem.Reason == ClientFailure.Denied && problem.Message.EndsWith(reason, StringComparison.Ordinal);
 
-    private void ReleaseWaiting(ClientIdentity identity)
+    private void ReleaseWaiting(ClientIdentity identity, string? denial)
     {
         lock (gate)
         {
             if (identity != batcher.Identity)
                 return;
+            window.GrantDenial = denial;
             admission.IsPaused = false;
             admission.Admit();
             batcher.Flush();

@@ -38,7 +38,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
         : IsRevoked(grant) ? $"the rights of {grant.Name} were revoked"
-        : !Authorities.Contains(grant.Authority.Span) ? $"who gave {grant.Name} its rights is no authority of this epoch"
+        : !Authorities.Contains(grant.Authority.Span) ? $"who gave {grant.Name} its rights {RightsCommand.NoAuthority}"
         : now > grant.Expiry ? string.Create(
             CultureInfo.InvariantCulture, $"the rights of {grant.Name} ended on {grant.Expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
         : null;

@@ -15,6 +15,9 @@ public static class RightsCommand
     /// <summary>Denial for a session that never presented a grant, or was evicted.</summary>
     public const string NoGrant = "the session uses no grant: give the client its key and grant";
 
+    /// <summary>The end of the denial of a grant whose authority the epoch lacks.</summary>
+    internal const string NoAuthority = "is no authority of this epoch";
+
     /// <summary>Denial when a block or batch exceeds its grant limit.</summary>
     internal const string TooManyGrants = "too many clients begin to use grants at once: try again";
 
