@@ -76,6 +76,18 @@ public sealed class RenewCommandTests : IDisposable
         Assert.True(GrantFile.Load(In(ServiceGrant)).Expiry > real.Expiry);
     }
 
+    [Fact]
+    public async Task The_authority_may_be_in_the_working_directory_where_member_create_puts_it()
+    {
+        await ProvisionAsync();
+        File.Move(In("operator/authority.key"), _directory.File("authority.key"));
+
+        using var renew = new SampleProcess("dotnet", _directory.Path, Path.Combine(HotStuffProcess.Folder, "hotstuff.dll"), "renew", "production");
+
+        Assert.Equal(0, (await renew.EndAsync()).ExitCode);
+        Assert.True(GrantFile.Load(In(ServiceGrant)).Expiry > DateTimeOffset.UtcNow.AddDays(360));
+    }
+
     private string In(string file) => Path.Combine(Folder, file);
 
     private async Task ProvisionAsync() => Assert.Equal(0, (await InProcess.RunAsync(

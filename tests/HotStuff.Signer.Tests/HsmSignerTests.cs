@@ -123,6 +123,22 @@ public sealed class HsmSignerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_signer_whose_token_is_destroyed_says_how_to_switch_to_the_next_keys()
+    {
+        var next = RenewedKeyFile.NameOf(KeyFile);
+        ReplicaKeyFile.Save(next, _chain.Keys[2]);
+        _hsm.Signed = FakeHsm.Lost;
+        Serve(Local).Dispose();
+        Assert.Contains(_log, line => line.EndsWith($"move that file to {KeyFile} and restart the signer", StringComparison.Ordinal));
+
+        File.Move(next, KeyFile, overwrite: true);
+        using var server = Serve(Local);
+        using var node = await OpenAsync(Local);
+
+        Assert.Equal(_chain.Signers[2].SignShare(Vote), await OnThread(() => node.SignShare(Vote)));
+    }
+
+    [Fact]
     public void A_drafter_cannot_replace_the_share_key_in_a_token_with_one_that_it_knows()
     {
         var (validators, file) = (_chain.Genesis.Validators, _directory.File("replica-2.share"));

@@ -21,7 +21,11 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         .Where(same => same.Key is not null)
         .Select(same => $"the binary of {string.Join(", ", same)} does not support {same.Key}");
 
-    public IReadOnlyList<string> Warnings => [.. OldBinaries.Select(old => $"{old}: it cannot run in the new epoch until it is upgraded")];
+    public IReadOnlyList<string> Warnings =>
+    [
+        .. OldBinaries.Select(old => $"{old}: it cannot run in the new epoch until it is upgraded, "
+            + "and may then need an empty data directory, unless it was stopped before the epoch began"),
+    ];
 
     /// <summary>Why the chain would stop in the next epoch; null if it would not.</summary>
     public string? WhyItWouldStop

@@ -9,6 +9,7 @@ namespace HotStuff.Signer;
 internal sealed class HsmMonitor : IDisposable
 {
     private readonly Func<ReplicaSigner> _keys;
+    private readonly string _keyFile;
     private readonly Action<string?> _changed;
     private readonly Action _disconnect;
     private readonly ManualResetEventSlim _ending = new();
@@ -16,9 +17,9 @@ internal sealed class HsmMonitor : IDisposable
     private string? _problem;
 
     /// <summary>Completes the first check. <paramref name="changed"/> gets each new problem, and null after a recovery.</summary>
-    public HsmMonitor(Func<ReplicaSigner> keys, TimeSpan interval, Action<string?> changed, Action disconnect)
+    public HsmMonitor(Func<ReplicaSigner> keys, string keyFile, TimeSpan interval, Action<string?> changed, Action disconnect)
     {
-        (_keys, _changed, _disconnect) = (keys, changed, disconnect);
+        (_keys, _keyFile, _changed, _disconnect) = (keys, keyFile, changed, disconnect);
         Check();
         _thread = new Thread(() => Watch(interval)) { IsBackground = true, Name = "token monitor" };
         _thread.Start();
@@ -29,7 +30,11 @@ internal sealed class HsmMonitor : IDisposable
     /// <summary>Disconnects the node, which then waits and resends its requests. It would not retry after a refusal.</summary>
     public void Fail(HsmException problem)
     {
-        Set(problem.Message);
+        // Only a connected node can say that the next keys' epoch has begun, and no node connects without the current keys.
+        var advice = RenewedKeyFile.NameOf(_keyFile) is var next && File.Exists(next)
+            ? $"; if these keys are lost and the epoch of {next} has begun, move that file to {_keyFile} and restart the signer"
+            : "";
+        Set(problem.Message + advice);
         _disconnect();
     }
 

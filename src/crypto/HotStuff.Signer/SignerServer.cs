@@ -44,6 +44,7 @@ internal sealed class SignerServer : IDisposable
             _queue = new SigningQueue(_chain, SigningRecordFile.Open(options.RecordDirectory, new RecordOwner(_chain, Replica)), _log);
             _hsm = new HsmMonitor(
                 () => _keys.Current,
+                keyFile,
                 options.HsmCheckInterval,
                 problem => (problem is null ? inform : log)(problem ?? "the PKCS#11 token is available, and signing resumes"),
                 () => Volatile.Read(ref _served)?.End());

@@ -39,7 +39,7 @@ public sealed class EpochSubmissionTests
         var outcome = await SubmitAsync(wide);
 
         Assert.Equal(EpochStage.Submitted, outcome.Stage);
-        Assert.StartsWith("the binary of r3 does not support maxResultBytes", Assert.Single(outcome.Warnings), StringComparison.Ordinal);
+        Assert.Matches("^the binary of r3 does not support maxResultBytes.*an empty data directory", Assert.Single(outcome.Warnings));
     }
 
     [Fact]

@@ -123,7 +123,7 @@ public sealed class OwnProvisionTests : IDisposable
 
         var result = await ProvisionAsync("alpha", "--authority", _owners.FileOf("alpha", "other.key"));
 
-        Assert.Contains("is no authority of this chain", result.FailedWith(2), StringComparison.Ordinal);
+        Assert.Matches("is no authority of this chain in epoch 0.*--epoch", result.FailedWith(2));
     }
 
     [Fact]

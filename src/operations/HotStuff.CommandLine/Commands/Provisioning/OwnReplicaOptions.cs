@@ -75,6 +75,7 @@ internal sealed record OwnReplica(
         if (Latest.Limits.Authorities?.Contains(authority.PublicKey.Span) == true)
             return authority;
         authority.Dispose();
-        throw ProblemException.Usage($"{AuthorityFile} is no authority of this chain; only an epoch can add one");
+        throw ProblemException.Usage($"{AuthorityFile} is no authority of this chain in epoch {Latest.Epoch.Number}; "
+            + "if a later epoch has added it, name that epoch's file with --epoch");
     }
 }

@@ -8,9 +8,9 @@ internal sealed class RenewCommand : HostCommand
 {
     private readonly Argument<string> _folder = new("DIR") { Description = "The folder that hotstuff provision wrote" };
     private readonly Option<string?> _ca = NewOption.OptionalText(
-        "--ca", "The private key of the certificate authority; by default DIR/operator/ca.key", "FILE");
+        "--ca", "The private key of the certificate authority; by default DIR/operator/ca.key, or else ./ca.key", "FILE");
     private readonly Option<string?> _authority = NewOption.OptionalText(
-        "--authority", "The key file that signs the grants; by default DIR/operator/authority.key", "FILE");
+        "--authority", "The key file that signs the grants; by default DIR/operator/authority.key, or else ./authority.key", "FILE");
     private readonly Option<string?> _replaces = NewOption.OptionalText(
         "--replaces", "The public key of your previous authority, to take over its grants", "KEY");
     private readonly Option<string?> _genesis = NewOption.OptionalText(
@@ -52,7 +52,7 @@ internal sealed class RenewCommand : HostCommand
         return Task.FromResult(ExitCode.Ok);
 
         string? KeyFile(Option<string?> option, string usual) =>
-            arguments.GetValue(option) ?? (Path.Combine(desk, usual) is var path && File.Exists(path) ? path : null);
+            arguments.GetValue(option) ?? Array.Find([Path.Combine(desk, usual), usual], File.Exists);
     }
 
     // One key that is missing must not keep the files of the other from being renewed.
