@@ -240,8 +240,10 @@ public sealed class FoundingTests : IDisposable
 
         var replaced = Draft(EpochConfiguration.Of(Genesis.Load(_owners.Genesis)), new MemberDraft([second], [first]));
         replaced.Save(renewed.FileOf("beta", "epoch-1.json"));
-        var shown = (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
-        Assert.Contains($"go on only if its key {first.Authority} is or was yours", shown, StringComparison.Ordinal);
+        (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
+        Assert.Contains(
+            $"warning: you continue an existing owner, with its data; go on only if its key {first.Authority} is or was yours",
+            new OfferText(ChainOffer.Load(renewed.FileOf("beta", "epoch-1.json")), second, new(4)).Lines());
         var removed = Draft(replaced, new MemberDraft([], [first]));
 
         Assert.Equal(first.Authority, replaced.Limits.Owners.IdOf(second.Authority!));
