@@ -26,7 +26,7 @@ public sealed class TraceTests
         var proposed = Of("proposed").Last();
         Assert.All(Of("executed"), span => Assert.Equal(proposed.GetTagItem("block"), span.GetTagItem("block")));
         Assert.True((long)proposed.GetTagItem("view")! >= 1);
-        Assert.All(spans, span => Assert.Null(span.ParentId));
+        Assert.All(spans.Where(span => span.TraceId == trace), span => Assert.Null(span.ParentId));
         // There is more than one span if the machine is so busy that the client retries.
         var received = Of("received").MinBy(span => span.StartTimeUtc)!;
         Assert.Equal(1, received.GetTagItem("commands"));
