@@ -242,7 +242,7 @@ public sealed class FoundingTests : IDisposable
         replaced.Save(renewed.FileOf("beta", "epoch-1.json"));
         (await renewed.CheckAsync("beta", renewed.FileOf("beta", "epoch-1.json"))).Succeeded();
         Assert.Contains(
-            $"warning: you continue an existing owner, with its data; go on only if its key {first.Authority} is or was yours",
+            $"warning: you become an existing owner, with its data; continue only if its key {first.Authority} is or was yours",
             new OfferText(ChainOffer.Load(renewed.FileOf("beta", "epoch-1.json")), second, new(4)).Lines());
         var removed = Draft(replaced, new MemberDraft([], [first]));
 

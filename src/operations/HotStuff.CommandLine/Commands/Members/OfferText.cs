@@ -31,7 +31,7 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
         var terms = offer.Terms;
         var listed = terms.Limits.Owners.Of(own)?.Identifiers ?? [];
         foreach (var key in listed.Where(key => key != reader.Authority && key != reader.IdentityKey))
-            yield return $"you continue an existing owner, with its data; go on only if its key {key} is or was yours";
+            yield return $"you become an existing owner, with its data; continue only if its key {key} is or was yours";
         if (Committee.Of(terms.Protocol, terms.Validators.Length).MaxFaulty == 0)
             yield return "the chain has too few replicas to tolerate a faulty one, so you must trust every member";
         foreach (var host in terms.Validators.GroupBy(validator => validator.Address.Host, StringComparer.OrdinalIgnoreCase))
