@@ -183,6 +183,14 @@ public sealed class Ed25519VerifierTests
     }
 
     [Fact]
+    public void The_builtin_verifier_is_used_only_on_request()
+    {
+        Assert.IsType<LibsodiumEd25519>(Ed25519Implementation.Named(null));
+        Assert.IsType<LibsodiumEd25519>(Ed25519Implementation.Named(""));
+        Assert.IsType<BuiltInEd25519>(Ed25519Implementation.Named("builtin"));
+    }
+
+    [Fact]
     public void A_mistyped_verifier_is_refused_and_never_means_the_default()
     {
         Assert.IsType<LibsodiumEd25519>(Ed25519Implementation.Named("libsodium"));

@@ -15,8 +15,8 @@ internal abstract class Ed25519Implementation
 
     public static Ed25519Implementation Named(string? name) => name switch
     {
-        null or "" or "builtin" => new BuiltInEd25519(),
-        "libsodium" => new LibsodiumEd25519(),
+        null or "" or "libsodium" => new LibsodiumEd25519(),
+        "builtin" => new BuiltInEd25519(),
         _ => throw new ConfigurationProblemException($"{Variable} is '{GivenText.Shown(name)}'; allowed: builtin, libsodium"),
     };
 
