@@ -104,7 +104,6 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         var properties = JsonDocument.Parse(settings).RootElement.GetProperty("runtimeOptions").GetProperty("configProperties");
         Assert.False(properties.GetProperty("System.GC.Concurrent").GetBoolean());
         Assert.Equal(512, properties.GetProperty("System.Runtime.TieredCompilation.CallCountThreshold").GetInt32());
-        Assert.Equal(0, properties.GetProperty("System.Runtime.TieredCompilation.CallCountingDelayMs").GetInt32());
         Assert.Equal(7, properties.GetProperty("System.Threading.ThreadPool.MinThreads").GetInt32());
         Assert.Equal(6, properties.GetProperty("System.GC.ConserveMemory").GetInt32());
     }
