@@ -66,10 +66,14 @@ const object = fields => (value, name) => {
 
 const common = { version: integer, proves: text, chainId: digest, epoch: long, height: long, handovers: listOf(bytes) };
 const signed = { replica: integer, signature: bytes };
-const receiptShape = object({
+const optional = field => (value, name) => value === undefined || field(value, name);
+const receiptShape = (proof, name) => object({
   ...common, client: bytes, sequence: long, command: bytes, result: bytes,
-  signatures: listOf(object({ ...signed, before: listOf(digest), after: listOf(digest) })),
-});
+  batch: optional(object({ position: integer, count: integer, salt: digest, path: listOf(digest) })),
+  signatures: listOf(object({
+    ...signed, before: listOf(digest), after: listOf(digest), ...proof.batch && { path: optional(listOf(digest)) },
+  })),
+})(proof, name);
 const entryShape = (entry, name) => {
   const shown = entry?.value === undefined ? { valueDigest: digest } : { value: bytes };
   object({ position: integer, key: bytes, ...shown, path: listOf(digest) })(entry, name);
@@ -170,12 +174,29 @@ function describe(command, result, machine) {
   }
 }
 
+// The root of a Merkle tree as in RFC 6962, from the leaf of a key and a digest.
+function rootOver(key, value, position, count, path) {
+  let hash = sha256(Buffer.of(0), varint(key.length), key, value);
+  require(position < count, 'there are fewer entries');
+  for (let at = position, width = count; width > 1; at >>= 1, width = Math.ceil(width / 2)) {
+    if ((at ^ 1) >= width)
+      continue; // A node without a sibling moves up unchanged.
+    require(path.length > 0, 'a path is too short');
+    hash = sha256(Buffer.of(1), ...at % 2 === 0 ? [hash, path.shift()] : [path.shift(), hash]);
+  }
+  require(path.length === 0, 'a path is too long');
+  return hash;
+}
+
 function checkCommand(chain, epoch, proof, machine) {
   const [command, result] = [hex(proof.command), hex(proof.result)];
   const receipt = sha256(int(proof.sequence, 8), int(1, 4), int(proof.height, 8), sha256(varint(command.length), command),
     Buffer.of(0), varint(result.length), result);
-  requireSigners(epoch, proof, ({ replica, before, after }) => [tag('hotstuff/reply/2'), chain, int(proof.epoch, 8), int(replica, 4),
-    hex(proof.client), sha256(...before.map(hex), receipt, ...after.map(hex))]);
+  const { batch } = proof;
+  const own = path => batch === undefined ? receipt
+    : sha256(int(batch.count, 4), rootOver(hex(batch.salt), receipt, batch.position, batch.count, (path ?? batch.path).map(hex)));
+  requireSigners(epoch, proof, ({ replica, before, after, path }) => [tag('hotstuff/reply/2'), chain, int(proof.epoch, 8), int(replica, 4),
+    hex(proof.client), sha256(...before.map(hex), own(path), ...after.map(hex))]);
   return `command ${proof.command} was executed at height ${proof.height} with result ${proof.result}`
     + describe(command, result, machine).map(([what, line]) => `\n  ${what.padEnd(11)}${line}`).join('');
 }
@@ -194,17 +215,7 @@ function checkValue(chain, epoch, proof) {
 
   const roots = entries.map(entry => {
     const digest = entry.value === undefined ? hex(entry.valueDigest) : sha256(hex(entry.value));
-    let hash = sha256(Buffer.of(0), varint(entry.key.length / 2), hex(entry.key), digest);
-    const path = entry.path.map(hex);
-    require(entry.position < count, 'there are fewer entries');
-    for (let at = entry.position, width = count; width > 1; at >>= 1, width = Math.ceil(width / 2)) {
-      if ((at ^ 1) >= width)
-        continue; // A node without a sibling moves up unchanged.
-      require(path.length > 0, 'a path is too short');
-      hash = sha256(Buffer.of(1), ...at % 2 === 0 ? [hash, path.shift()] : [path.shift(), hash]);
-    }
-    require(path.length === 0, 'a path is too long');
-    return hash;
+    return rootOver(hex(entry.key), digest, entry.position, count, entry.path.map(hex));
   });
   const root = roots[0] ?? sha256();
   require(roots.every(other => other.equals(root)), 'the paths lead to different roots');

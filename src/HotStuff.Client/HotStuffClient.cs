@@ -234,7 +234,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         var request = new ReceiptRequest();
         var result = await _connection.Commands.SubmitAsync(command, request, cancellationToken);
         return result.Status == CommandStatus.Executed
-            ? request.Prove(command, result.Result, _connection.EpochsUpTo(request.Epoch))
+            ? request.Prove(command, result, _connection.EpochsUpTo(request.Epoch))
             : throw Failures.ForgottenReceipt();
     }
 

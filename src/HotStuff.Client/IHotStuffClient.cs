@@ -25,8 +25,8 @@ public interface IHotStuffClient : IAsyncDisposable
     ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Submits a command and returns its result with a <see cref="Receipt"/>, verifiable with the genesis file alone. The command is not
-    /// batched, so use this sparingly.
+    /// Submits a command and returns its result with a <see cref="Receipt"/>, verifiable with the genesis file alone. Before typed format
+    /// 3, the command is not batched.
     /// </summary>
     /// <param name="command">Must not change before the task completes.</param>
     /// <param name="cancellationToken">Stops waiting. A sent command may still execute.</param>

@@ -24,6 +24,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>Replicas sign a result together with its command and height, so that it convinces a third party.</summary>
     public bool HasReceipts => signedCommands;
 
+    /// <summary>Every replica can prove single commands of a batch, so that a command with a receipt needs no batch of its own.</summary>
+    public bool HasReceiptTrees => signedCommands && typedFormat >= 3;
+
     /// <summary>A client can demand a minimum height for a query.</summary>
     public bool HasQueryHeights => signedCommands;
 

@@ -66,7 +66,7 @@ public sealed class TypedClient
 
     /// <summary>Sends a command like <see cref="SendAsync{TAnswer}"/>, and also returns a receipt for a third party.</summary>
     /// <remarks>
-    /// The request is not batched, so use receipts sparingly. An <see cref="InMemoryClient"/> has none, and fails with
+    /// Before typed format 3, the request is not batched. An <see cref="InMemoryClient"/> has none, and fails with
     /// <see cref="ClientFailure.NoProof"/>.
     /// </remarks>
     /// <inheritdoc cref="SendAsync{TAnswer}" path="/param"/>

@@ -15,6 +15,7 @@ public sealed class CheapQueryTests : IAsyncLifetime
     private static readonly byte[] Followed = [2];
 
     private readonly ManualTime _time = new();
+    private readonly StoppedClock _replicaTime = new();
     private readonly ConcurrentQueue<int> _asked = [];
     private readonly List<ClientSignatures> _signatures = [];
     private FakeCluster _cluster = null!;
@@ -26,7 +27,7 @@ public sealed class CheapQueryTests : IAsyncLifetime
         _cluster = await FakeCluster.StartAsync(isSigned: true, configure: options =>
         {
             _signatures.Add(options.Signatures!);
-            return options with { TimeProvider = _time };
+            return options with { TimeProvider = _replicaTime };
         });
         foreach (var (index, replica) in _cluster.Replicas.Index())
         {
@@ -107,6 +108,10 @@ public sealed class CheapQueryTests : IAsyncLifetime
     [InlineData(false)]
     public async Task A_signature_is_verified_only_if_its_answer_is_needed(bool isNeeded)
     {
+        // The client offers a reply key before the first round trip ends. Once that key is old, the replica signs again.
+        await DrainAsync();
+        await DrainAsync();
+        _replicaTime.Advance(ReplyKey.UsedFor);
         var held = new TaskCompletionSource<Action>(TaskCreationOptions.RunContinuationsAsynchronously);
         _cluster[0].OnAnswer = held.SetResult;
         var asked = _client.QueryAsync(Query);

@@ -42,8 +42,6 @@ public sealed class ReceiptTests
 
         Assert.NotNull(proven.Receipt.Verify(cluster.Genesis, out _));
         Assert.DoesNotContain(Convert.ToHexStringLower("secret"u8), Text(proven.Receipt.ToJson()), StringComparison.Ordinal);
-        var received = cluster.Replicas.SelectMany(replica => replica.Received);
-        Assert.Contains(received, segment => segment.Count == 1 && segment.FirstSequence == proven.Sequence);
     }
 
     [Fact]

@@ -39,11 +39,11 @@ internal static class ProofFile
 
     public static JsonArray Digests(IEnumerable<Digest> digests) => new([.. digests.Select(digest => (JsonNode)digest.ToString())]);
 
-    /// <summary>Returns the file's content. Handovers come last, since they are not for human readers.</summary>
-    public static byte[] End(JsonObject json, IEnumerable<Handover> handovers)
+    /// <summary>Completes the file. Handovers come last, since they are not for human readers.</summary>
+    public static JsonObject End(JsonObject json, IEnumerable<Handover> handovers)
     {
         json[HandoverList.Key] = HandoverList.Encode(handovers);
-        return GenesisFile.ToBytes(json);
+        return json;
     }
 
     public static JsonObject Signed(ReplicaId replica, Signature signature) => new()

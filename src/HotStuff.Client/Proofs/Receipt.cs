@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -30,7 +31,7 @@ public sealed class Receipt
     public void Save(string path) => ConfigurationFile.Replace(path, ToJson());
 
     /// <summary>Returns the file's content.</summary>
-    public byte[] ToJson() => ReceiptFile.Encode(Content);
+    public byte[] ToJson() => GenesisFile.ToBytes(ReceiptFile.Encode(Content));
 
     /// <summary>Verifies all signatures, starting from the genesis file.</summary>
     /// <returns>The verified command and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
@@ -94,28 +95,19 @@ internal sealed record ReceiptContent(
     ReadOnlyMemory<byte> Command,
     ReadOnlyMemory<byte> Result,
     ImmutableArray<ReceiptSignature> Signatures,
-    ImmutableArray<Handover> Handovers)
+    ImmutableArray<Handover> Handovers,
+    LeafPlace? Place = null)
 {
     private Digest? _own;
 
     /// <summary>Rebuilds the bytes that the signature must cover.</summary>
     public byte[] StatementOf(ReceiptSignature signature)
     {
-        ReadOnlySpan<Digest> all = [.. signature.Before, _own ??= ToDigest(), .. signature.After];
-        var digests = new byte[all.Length * Digest.Size];
-        for (var i = 0; i < all.Length; i++)
-            all[i].CopyTo(digests.AsSpan(i * Digest.Size));
-        return SignedBytes.Reply(Chain, Epoch, signature.Replica, Client, Digest.Of(digests));
-    }
-
-    private Digest ToDigest()
-    {
-        var encoded = new byte[1 + Varint.SizeOf(Result.Length) + Result.Length];
-        encoded[0] = (byte)CommandStatus.Executed;
-        Varint.Write(encoded.AsSpan(1), Result.Length);
-        Result.CopyTo(encoded.AsMemory(encoded.Length - Result.Length));
-        var execution = new Execution(Height, CommandSegment.Create(Client, Sequence, [Command]).BodyDigest);
-        return new SegmentResults(Client, Sequence, 1, encoded, execution).ToReceipt();
+        _own ??= ReceiptDigests.Of(Command.Span, new CommandResult(Sequence, CommandStatus.Executed, Result), Height);
+        // A path that does not fit gives zeros, which no honest replica signs.
+        var batch = Place is null ? _own.Value : ReceiptTree.DigestOver(_own.Value, Place, signature.Path).GetValueOrDefault();
+        var list = ReceiptDigests.OfList([.. signature.Before, batch, .. signature.After]);
+        return SignedBytes.Reply(Chain, Epoch, signature.Replica, Client, list);
     }
 }
 
@@ -124,21 +116,39 @@ internal sealed record ReceiptContent(
 /// before and after that one are included (<see cref="SegmentResults.ReceiptsOf"/>).
 /// </summary>
 internal sealed record ReceiptSignature(
-    ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature);
+    ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature)
+{
+    /// <summary>The path in the signer's <see cref="ReceiptTree"/>. Trees differ if a signer forgot or falsified another result.</summary>
+    public ImmutableArray<Digest> Path { get; init; } = [];
+}
 
 /// <summary>The file of a <see cref="Receipt"/> (docs/internals/cryptography.md, "Receipts").</summary>
 internal static class ReceiptFile
 {
     public const string Proves = "command";
 
-    public static byte[] Encode(ReceiptContent receipt)
+    private const int MaxPath = 31;
+
+    public static JsonObject Encode(ReceiptContent receipt)
     {
         var json = ProofFile.Begin(Proves, receipt.Chain, receipt.Epoch, receipt.Height);
         json["client"] = receipt.Client.ToHex();
         json["sequence"] = receipt.Sequence;
         json["command"] = ProofFile.Hex(receipt.Command);
         json["result"] = ProofFile.Hex(receipt.Result);
-        json["signatures"] = new JsonArray([.. receipt.Signatures.Select(Encode)]);
+        var path = receipt.Signatures.FirstOrDefault()?.Path ?? [];
+        if (receipt.Place is { } place)
+        {
+            json["batch"] = new JsonObject
+            {
+                ["position"] = place.Position,
+                ["count"] = place.Count,
+                ["salt"] = place.Salt.ToString(),
+                ["path"] = ProofFile.Digests(path),
+            };
+        }
+
+        json["signatures"] = new JsonArray([.. receipt.Signatures.Select(signature => Encode(signature, path))]);
         return ProofFile.End(json, receipt.Handovers);
     }
 
@@ -147,6 +157,8 @@ internal static class ReceiptFile
     {
         var fields = JsonFields.Parse(file, content);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
+        var batch = fields.OptionalObject("batch");
+        var path = batch?.Digests("path", MaxPath);
         var receipt = new ReceiptContent(
             Chain: chain,
             Epoch: epoch,
@@ -155,25 +167,34 @@ internal static class ReceiptFile
             Sequence: fields.Long("sequence", 1),
             Command: fields.Bytes("command"),
             Result: fields.Bytes("result"),
-            Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(Decode)],
-            Handovers: HandoverList.Decode(fields));
+            Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(signature => Decode(signature, path))],
+            Handovers: HandoverList.Decode(fields),
+            Place: batch is null ? null : DecodePlace(batch));
+        batch?.NoOthers();
         fields.NoOthers();
         return receipt;
     }
 
-    private static JsonNode Encode(ReceiptSignature signature)
+    private static LeafPlace DecodePlace(JsonFields batch) => new(
+        batch.Integer("position", 0, int.MaxValue), batch.Integer("count", 1, int.MaxValue), new Digest(batch.Bytes("salt", Digest.Size)));
+
+    private static JsonObject Encode(ReceiptSignature signature, ImmutableArray<Digest> commonPath)
     {
         var json = ProofFile.Signed(signature.Replica, signature.Signature);
         json["before"] = ProofFile.Digests(signature.Before);
         json["after"] = ProofFile.Digests(signature.After);
+        if (!signature.Path.SequenceEqual(commonPath))
+            json["path"] = ProofFile.Digests(signature.Path);
         return json;
     }
 
-    private static ReceiptSignature Decode(JsonFields fields)
+    private static ReceiptSignature Decode(JsonFields fields, IReadOnlyList<Digest>? commonPath)
     {
         var (replica, signature) = ProofFile.ReadSigned(fields);
         var read = new ReceiptSignature(
             replica, [.. fields.Digests("before", ProofFile.MaxItems)], [.. fields.Digests("after", ProofFile.MaxItems)], signature);
+        if (commonPath is not null)
+            read = read with { Path = [.. fields.Has("path") ? fields.Digests("path", MaxPath) : commonPath] };
         fields.NoOthers();
         return read;
     }

@@ -101,7 +101,7 @@ internal static class StateProofFile
             json["value"] = ProofFile.Hex(value);
         json["signatures"] = new JsonArray(
             [.. proof.Signatures.Select(signed => (JsonNode)ProofFile.Signed(signed.Replica, signed.Signature))]);
-        return ProofFile.End(json, proof.Handovers);
+        return GenesisFile.ToBytes(ProofFile.End(json, proof.Handovers));
     }
 
     /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>

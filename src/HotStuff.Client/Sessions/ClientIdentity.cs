@@ -2,6 +2,7 @@ using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -42,7 +43,7 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
         Signer is { } signer ? HandshakeMessages.OpenSession(chain, replica, signer, nonce) : null;
 
     /// <summary>Completes a batch with its commands at offset <see cref="SegmentOverhead"/>.</summary>
-    public PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, long now)
+    public PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
     {
         if (Signer is null)
         {
@@ -50,7 +51,7 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
             return new PendingSegment(firstSequence, count, Message(encoded), now);
         }
 
-        var validUntil = new Height(heights.Known.Number + Lifetime);
+        var validUntil = ReceiptMark.ValidUntil(heights.Known.Number + Lifetime, wantsReceipts);
         var commands = CommandSegment.Sign(encoded.Span, chain, Signer, firstSequence, count, validUntil);
         return new PendingSegment(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
     }
@@ -65,7 +66,7 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
 
         // Copy, because the earlier message may still be queued.
         var encoded = segment.Message.Segment.ToByteArray();
-        segment.ValidUntil = new Height(height + Lifetime);
+        segment.ValidUntil = ReceiptMark.ValidUntil(height + Lifetime, ReceiptMark.IsIn(segment.ValidUntil));
         CommandSegment.Sign(encoded, chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
         segment.Message = Message(encoded);
     }
@@ -87,13 +88,14 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
     private byte[] _buffer = [];
     private int _length;
     private long _firstSequence;
+    private bool _wantsReceipts;
 
     public int Count { get; private set; }
 
     public int SizeWith(ReadOnlyMemory<byte> command) =>
         (Count == 0 ? identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
 
-    public void Add(long sequence, ReadOnlyMemory<byte> command)
+    public void Add(long sequence, ReadOnlyMemory<byte> command, bool wantsReceipt)
     {
         var size = SizeWith(command);
         if (Count == 0)
@@ -107,15 +109,17 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
         _length += Varint.Write(_buffer.AsSpan(_length), command.Length);
         command.Span.CopyTo(_buffer.AsSpan(_length));
         _length += command.Length;
+        _wantsReceipts |= wantsReceipt;
         Count++;
     }
 
     public PendingSegment Take(long now)
     {
-        var segment = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, now);
+        var segment = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, _wantsReceipts, now);
 
         // The next batch will probably have a similar size.
         _buffer = new byte[Math.Max(InitialBytes, _length)];
+        _wantsReceipts = false;
         Count = 0;
         return segment;
     }

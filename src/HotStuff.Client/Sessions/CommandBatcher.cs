@@ -48,20 +48,20 @@ internal sealed class CommandBatcher(
         if (!_isOpen)
             OpenSession();
 
-        // A command with a receipt is sent alone, so that the receipt reveals no other command.
-        var receipt = owner as ReceiptRequest;
+        // Without a tree, a receipt would reveal the other commands of its batch.
+        var isAlone = owner is ReceiptRequest && !links.Current.Configuration.Limits.Format.HasReceiptTrees;
         if (_builder is { Count: > 0 }
-            && (receipt is not null || _builder.Count >= limits.MaxBatchCommands || _builder.SizeWith(command) > limits.MaxBatchBytes))
+            && (isAlone || _builder.Count >= limits.MaxBatchCommands || _builder.SizeWith(command) > limits.MaxBatchBytes))
         {
             SealBatch();
         }
 
         var sequence = window.Add(owner, tag, index);
-        _builder!.Add(sequence, command);
+        _builder!.Add(sequence, command, wantsReceipt: owner is ReceiptRequest);
         if (owner is TaskCompletionSource<CommandResult> { Task.AsyncState: Activity parent })
             _traces.Send(sequence, parent.Context);
-        if (receipt is not null)
-            SealBatch(receipt);
+        if (isAlone)
+            SealBatch();
     }
 
     /// <summary>Ends the current batch, and sends all new batches.</summary>
@@ -107,10 +107,9 @@ internal sealed class CommandBatcher(
         }
     }
 
-    private void SealBatch(ReceiptRequest? receipt = null)
+    private void SealBatch()
     {
         var segment = _builder!.Take(_time.GetTimestamp());
-        segment.Receipt = receipt;
         window.Attach(segment);
         sender.Add(segment);
     }

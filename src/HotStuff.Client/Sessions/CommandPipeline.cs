@@ -52,7 +52,7 @@ internal sealed class CommandPipeline : IDisposable
         };
         _batcher = new CommandBatcher(options, _lock, links, _limits, _window, _sender);
         _admission = new AdmissionQueue(options, _window, _batcher, ticks);
-        _verifier = new ReplyVerifier(options.Genesis, IsNeeded);
+        _verifier = new ReplyVerifier(options.Genesis, IsNeeded, FindSent);
         var grants = new GrantPresenter(options, _lock, _window, _batcher, _admission);
         _sessions = new SessionLifecycle(options, _lock, links, heights, queries, _window, _batcher, _admission, grants);
     }
@@ -452,7 +452,7 @@ internal sealed class CommandPipeline : IDisposable
         // Read the time before verification, during which the command may be decided and the client become idle.
         var received = _options.TimeProvider.GetTimestamp();
         var current = _links.Current;
-        if (_verifier.Verify(current, link, identity, replies) is not { } batch)
+        if (_verifier.Verify(current, link, identity, replies) is not var (batch, signed))
             return;
 
         var position = current.PositionOf(link);
@@ -468,11 +468,7 @@ internal sealed class CommandPipeline : IDisposable
             if (batch is [.., { Execution: { } execution }])
                 _heights.Report(position, execution.Height);
             for (var i = 0; i < batch.Length; i++)
-            {
-                if (_window.Find(batch[i].FirstSequence, batch[i].Count) is { Receipt: { } wanted } segment)
-                    wanted.Add(segment, current.Epoch, link.Replica, new Signature(replies.Signature.Memory), batch, i);
-                _window.Vote(position, batch[i], deliveries);
-            }
+                _window.Vote(position, batch[i], deliveries, signed, i);
 
             if (_window.IsSpent && Format.ExpiresSessions)
                 _sessions.Renew(deliveries);
@@ -510,6 +506,12 @@ internal sealed class CommandPipeline : IDisposable
 
             return false;
         }
+    }
+
+    private PendingSegment? FindSent(SegmentResults results)
+    {
+        lock (_lock)
+            return _window.Find(results.FirstSequence, results.Count);
     }
 
     // Everything below runs under the lock.

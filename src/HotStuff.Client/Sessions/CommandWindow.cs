@@ -133,7 +133,8 @@ internal sealed class CommandWindow(int capacity, int needed)
     }
 
     /// <summary>Counts a replica's verified results and delivers decided outcomes.</summary>
-    public void Vote(int replica, SegmentResults results, Deliveries deliveries)
+    /// <remarks>The results have the digest at <paramref name="index"/> in <paramref name="signed"/>.</remarks>
+    public void Vote(int replica, SegmentResults results, Deliveries deliveries, SignedReply? signed = null, int index = 0)
     {
         foreach (var result in results)
         {
@@ -142,9 +143,14 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
                 continue;
-            // For a receipt, ignore a reply that does not cover the batch exactly as it was sent. Honest replicas reply to the whole batch.
-            if (segment.Receipt is not null && results.Count != segment.Count)
-                continue;
+            if (slot.Owner is ReceiptRequest receipt && answer.Status == CommandStatus.Executed)
+            {
+                // Count only what a third party can check: a signature over this command alone, or over the tree of its batch.
+                if (signed is null || results.Count != segment.Count || (segment.Count > 1 && signed.Tree is null))
+                    continue;
+                receipt.Add(results.Client, answer, signed, index);
+            }
+
             if (!IsDecidedBy(ref slot, replica, result.Sequence, answer))
             {
                 if (slot.HasRivals)

@@ -42,6 +42,8 @@ internal sealed class ReplicaLink(
 
     public Deliveries Deliveries { get; } = new();
 
+    public ReplyKeys ReplyKeys { get; } = new(options.TimeProvider, options.Runtime);
+
     /// <summary>
     /// The latest epoch claimed on this connection, or 0. The claim may be unauthenticated, if the replica has a new key.
     /// </summary>
@@ -101,6 +103,10 @@ internal sealed class ReplicaLink(
     /// <summary>Sends commands if their session is open here. Must not run concurrently with Open.</summary>
     public bool TrySubmit(Submit message) =>
         _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
+
+    /// <summary>Checks the HMAC of results or answers, or their signature if they have no HMAC.</summary>
+    public bool IsAuthentic(byte[] statement, ByteString signature, ByteString mac) =>
+        mac.IsEmpty ? keys.Verify(Replica, statement, new Signature(signature.Memory)) : ReplyKeys.Verify(statement, mac);
 
     public bool IsTo(Validator other) => other.Replica == Replica && other.IdentityKey == _validator.IdentityKey;
 
@@ -163,6 +169,7 @@ internal sealed class ReplicaLink(
                 var hello = HandshakeMessages.Hello(_genesis, client, _nonce);
                 hello.FollowsEpochs = true;
                 hello.TakesQueryReplies = true;
+                hello.MarksReceipts = true;
                 sender.TrySend(FrameType.Hello, hello);
                 return await ReadAsync(connection, sender, handshaking.Token, cancellation);
             }
@@ -266,13 +273,27 @@ internal sealed class ReplicaLink(
     {
         if (WireValues.Answers(signed) is not { } answers)
             return false;
-        if (!answers.Any(handler.Queries.Awaits))
-            return true;
-        if (!ConnectionStatements.TryOpen(signed, keys, _genesis.ChainId, Replica, _nonce, out _, out _))
-            return false;
-        foreach (var answer in answers)
-            handler.QueryAnswered(this, answer);
+        if (answers.Any(handler.Queries.Awaits))
+        {
+            var statement = ConnectionStatements.Answer(_genesis.ChainId, Replica, _nonce, signed.Type, signed.Message.Span);
+            if (!IsAuthentic(statement, signed.Signature, signed.Mac))
+                return false;
+            foreach (var answer in answers)
+                handler.QueryAnswered(this, answer);
+        }
+
+        OfferKey();
         return true;
+    }
+
+    /// <summary>Called after each reply, so that an idle connection costs the replica no signatures.</summary>
+    private void OfferKey()
+    {
+        if (IsAuthenticated && Welcome is { ExchangesKeys: true } && ReplyKeys.TryOffer() is { } offer
+            && !TrySend(FrameType.KeyExchange, offer))
+        {
+            ReplyKeys.WithdrawOffer();
+        }
     }
 
     /// <summary>Lets an unauthenticated replica do nothing but prove a later epoch, in which it may have another key.</summary>
@@ -315,7 +336,10 @@ internal sealed class ReplicaLink(
                 Volatile.Write(ref _repliedAt, _time.GetTimestamp());
                 NoteEpochClaim(replies.Epoch);
                 handler.Replied(this, replies);
+                OfferKey();
                 return true;
+            case (FrameType.KeyExchange, true) when Frame.TryParse(Parsers.KeyExchange, bytes, out var exchange):
+                return ReplyKeys.TryAccept(exchange);
             case (FrameType.Rejected, true) when Frame.TryParse(Parsers.Rejected, bytes, out var rejected):
                 handler.Rejected(this, rejected);
                 return true;
@@ -351,6 +375,7 @@ internal sealed class ReplicaLink(
             return false;
 
         Problem = "connected";
+        ReplyKeys.Reset();
         Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
         handler.LinkUp(this);

@@ -5,10 +5,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Decodes a replica's replies and verifies their signature. Thread-safe, so that links verify in parallel.</summary>
+/// <summary>Decodes a replica's replies and verifies their signature or HMAC. Thread-safe, so that links verify in parallel.</summary>
 /// <param name="genesis">Supplies the chain id and the data format.</param>
 /// <param name="isNeeded">Whether any result is for an undecided command. If not, the costly verification is skipped.</param>
-internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool> isNeeded)
+/// <param name="findSent">Finds the undecided batch with exactly the sequence numbers of some results.</param>
+internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool> isNeeded, Func<SegmentResults, PendingSegment?> findSent)
 {
     private long _notNeeded;
     private long _badSignatures;
@@ -20,7 +21,7 @@ internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool
     private bool HasReceipts => genesis.Limits.Format.HasReceipts;
 
     /// <summary>Returns the results if they are needed, and a validator of <paramref name="current"/> signed them in that epoch.</summary>
-    public SegmentResults[]? Verify(EpochLinks current, ReplicaLink link, ClientIdentity identity, Replies replies)
+    public VerifiedReplies? Verify(EpochLinks current, ReplicaLink link, ClientIdentity identity, Replies replies)
     {
         if (current.PositionOf(link) < 0 || WireValues.Epoch(replies.Epoch) != current.Epoch)
         {
@@ -34,20 +35,37 @@ internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool
             return null;
         }
 
-        if (!isNeeded(batch))
+        var tree = replies.IsTree ? TreeOf(batch) : null;
+        if (replies.IsTree ? tree is null : !isNeeded(batch))
         {
             Interlocked.Increment(ref _notNeeded);
             return null;
         }
 
-        var statement = Statement(current.Epoch, link.Replica, identity.Client, batch);
-        if (!current.Configuration.Identities.Verify(link.Replica, statement, new Signature(replies.Signature.Memory)))
+        Digest[] digests = tree is not null ? [tree.Digest] : HasReceipts ? Array.ConvertAll(batch, results => results.ToReceipt()) : [];
+        var statement = HasReceipts
+            ? SignedBytes.Reply(genesis.ChainId, current.Epoch, link.Replica, identity.Client, ReceiptDigests.OfList(digests))
+            : SignedBytes.Reply(genesis.ChainId, link.Replica, identity.Client, SegmentResults.DigestOf(batch));
+        if (!link.IsAuthentic(statement, replies.Signature, replies.Mac))
         {
             Interlocked.Increment(ref _badSignatures);
             return null;
         }
 
-        return batch;
+        // Only replicas up to 0.3.0 sign longer lists, or a faulty one that wants to inflate receipts.
+        var isInflated = current.Configuration.Limits.Format.HasReceiptTrees && batch.Length > ReceiptDigests.MaxPerSignature;
+        return new VerifiedReplies(batch, replies.Mac.IsEmpty && !isInflated
+            ? new SignedReply(current.Epoch, link.Replica, new Signature(replies.Signature.Memory), digests, tree)
+            : null);
+    }
+
+    /// <summary>Builds the tree from the commands that the client sent; null if it awaits no such batch.</summary>
+    private ReceiptTree? TreeOf(SegmentResults[] batch)
+    {
+        if (batch is not [{ Count: > 1 } results] || findSent(results) is not { } sent || results.Execution?.Commands != sent.Commands)
+            return null;
+        var encoded = sent.Message.Segment.Memory;
+        return new ReceiptTree(CommandSegment.TryRead(ref encoded, int.MaxValue)!, results);
     }
 
     private SegmentResults[]? Read(ClientId client, Replies replies)
@@ -64,8 +82,10 @@ internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool
 
         return batch;
     }
-
-    private byte[] Statement(Epoch epoch, ReplicaId replica, ClientId client, SegmentResults[] batch) => HasReceipts
-        ? SignedBytes.Reply(genesis.ChainId, epoch, replica, client, SegmentResults.ReceiptsOf(batch))
-        : SignedBytes.Reply(genesis.ChainId, replica, client, SegmentResults.DigestOf(batch));
 }
+
+/// <summary>The authentic results of one reply. <paramref name="Signed"/> is null if they are of no use for receipts.</summary>
+internal readonly record struct VerifiedReplies(SegmentResults[] Batch, SignedReply? Signed);
+
+/// <summary>A verified signature of a replica's identity key over a list of digests, which may be that of one tree.</summary>
+internal sealed record SignedReply(Epoch Epoch, ReplicaId Replica, Signature Signature, Digest[] Digests, ReceiptTree? Tree);

@@ -191,9 +191,6 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>The commands' digest; zero if they are unsigned.</summary>
     public Digest Commands { get; init; }
 
-    /// <summary>Set if the batch's only command needs a receipt.</summary>
-    public ReceiptRequest? Receipt { get; set; }
-
     /// <summary>The last height at which a block may order the commands.</summary>
     public Height ValidUntil { get; set; } = new(long.MaxValue);
 

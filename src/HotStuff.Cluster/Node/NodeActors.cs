@@ -185,7 +185,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var props = GatewayActor.Props(new GatewaySetup
         {
             Chain = genesis.ChainId,
-            Format = genesis.Limits.Format,
+            Format = current.Configuration.Limits.Format,
             Epoch = current.Committee.Epoch,
             Signer = current.Signer,
             Limits = current.Configuration.Limits,

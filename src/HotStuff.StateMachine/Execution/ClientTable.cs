@@ -58,6 +58,10 @@ public sealed class ClientTable
     // The earlier execution of the current batch; default if all its results have been evicted.
     private Execution _ranBefore;
 
+    // Whether the current batch got a result of a batch with the same commands under other numbers. That result belongs to the command at
+    // another position, so a receipt would be false.
+    private bool _isShifted;
+
     /// <summary>Creates an empty table.</summary>
     public ClientTable(ProtocolLimits limits)
         : this(limits, access: null)
@@ -137,7 +141,7 @@ public sealed class ClientTable
         if (FindSame(session, segment) is { } same)
         {
             Counters.DuplicatesSuppressed += segment.Count;
-            return same;
+            return same.For(segment);
         }
 
         Apply(session, segment, machine, first with { Client = segment.Client });
@@ -147,7 +151,7 @@ public sealed class ClientTable
         var execution = _runs.Count > 0 ? new Execution(height, segment.BodyDigest) : _ranBefore;
         var results = ResultsOf(segment, kept, execution);
         Keep(session, results);
-        return kept.Equals(sent) ? results : ResultsOf(segment, sent, execution);
+        return Provable(kept.Equals(sent) ? results : ResultsOf(segment, sent, execution), segment);
     }
 
     /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
@@ -174,13 +178,15 @@ public sealed class ClientTable
         }
 
         if (FindSame(session, segment) is { } results)
-            return results;
+            return results.For(segment);
         _results.Begin(MaxLongBytes);
-        _ranBefore = default;
+        (_ranBefore, _isShifted) = (default, false);
         for (var offset = 0; offset < segment.Count; offset++)
             WriteOld(session, segment, segment.FirstSequence + offset);
-        return ResultsOf(segment, _results.ToArrays().Sent, _ranBefore);
+        return Provable(ResultsOf(segment, _results.ToArrays().Sent, _ranBefore), segment);
     }
+
+    private SegmentResults Provable(SegmentResults results, CommandSegment segment) => _isShifted ? results : results.For(segment);
 
     private void AdoptAuthorities(long height)
     {
@@ -278,7 +284,7 @@ public sealed class ClientTable
     private void Apply(ClientSession session, CommandSegment segment, IStateMachine machine, CommandContext context)
     {
         _runs.Clear();
-        _ranBefore = default;
+        (_ranBefore, _isShifted) = (default, false);
         var window = session.Window;
         var run = default(Run);
         var sequence = segment.FirstSequence;
@@ -381,6 +387,7 @@ public sealed class ClientTable
         else if (ran?.Find(sequence) is { Status: CommandStatus.Executed or CommandStatus.Denied } kept)
         {
             _ranBefore = ran.Execution ?? default;
+            _isShifted |= ran.FirstSequence != segment.FirstSequence || ran.Count != segment.Count;
             _results.OpenResult().Write(kept.Result.Span);
             _results.CloseResult(kept.Status);
         }

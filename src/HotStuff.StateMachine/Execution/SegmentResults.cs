@@ -59,6 +59,9 @@ public sealed class SegmentResults
     /// <summary>Digest and height of the commands; null on chains with unsigned commands.</summary>
     public Execution? Execution { get; }
 
+    /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
+    internal CommandSegment? MarkedBatch { get; private init; }
+
     /// <summary>
     /// Fully validates untrusted bytes. Returns null unless they are exactly <paramref name="count"/> results with valid sequence numbers.
     /// <paramref name="encoded"/> is retained and must not change.
@@ -128,6 +131,11 @@ public sealed class SegmentResults
             batch[i].WriteReceipt(hash, receipts.AsSpan(i * Digest.Size));
         return Digest.Of(receipts);
     }
+
+    /// <summary>Sets <see cref="MarkedBatch"/> in a copy, if the batch is marked and its commands are the ones that ran.</summary>
+    internal SegmentResults For(CommandSegment batch) => ReceiptMark.IsOn(batch) && Execution?.Commands == batch.BodyDigest
+        ? new SegmentResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch }
+        : this;
 
     internal Digest ToReceipt()
     {

@@ -24,5 +24,5 @@ internal sealed class ReceiptConverter : JsonConverter<Receipt>
     }
 
     public override void Write(Utf8JsonWriter writer, Receipt value, JsonSerializerOptions options) =>
-        JsonElement.Parse(value.ToJson()).WriteTo(writer);
+        ReceiptFile.Encode(value.Content).WriteTo(writer);
 }

@@ -50,6 +50,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>Whether the replica replies to executed commands.</summary>
     public bool Replies { get; set; } = true;
 
+    /// <summary>Whether all results go through a <see cref="ResultSender"/>. By default, only those of marked batches do.</summary>
+    public bool RepliesLikeGateway { get; set; }
+
     /// <summary>Whether segments are released as soon as they arrive.</summary>
     public bool Releases { get; set; } = true;
 
@@ -119,7 +122,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public void Execute(CommandSegment segment)
     {
         if (Replies)
-            Reply(segment.Client, ResultsOf(segment));
+            Reply(segment.Client, ResultsOf(segment).For(segment));
     }
 
     /// <summary>Sends signed results to a client.</summary>
@@ -257,6 +260,12 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     private void Reply(ClientConnection client, params SegmentResults[] batch)
     {
         var (chain, of) = (cluster.Genesis.ChainId, batch[0].Client);
+        if (RepliesLikeGateway || batch[0].MarkedBatch is not null)
+        {
+            new ResultSender(chain, Chain.Latest.Limits.Format, _signatures!.Signer, Chain.Latest.Epoch, null).Send([.. batch], [client]);
+            return;
+        }
+
         var statement = cluster.Genesis.Limits.SignedCommands
             ? SignedBytes.Reply(chain, Chain.Latest.Epoch, Replica, of, SegmentResults.ReceiptsOf(batch))
             : SignedBytes.Reply(chain, Replica, of, SegmentResults.DigestOf(batch));

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using HotStuff.Client;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Host.Tests.Running;
 
@@ -17,6 +19,9 @@ public sealed class ReceiptFiles : IAsyncLifetime
     /// <summary>A receipt of epoch 1.</summary>
     public string Later => _cluster.File("later.json");
 
+    /// <summary>A receipt of a command that shared its batch.</summary>
+    public string Shared => _cluster.File("shared.json");
+
     /// <summary>The proof of a value at the checkpoint with which epoch 1 began.</summary>
     public string Value => _cluster.File("value.json");
 
@@ -27,6 +32,7 @@ public sealed class ReceiptFiles : IAsyncLifetime
     {
         await _cluster.InitializeAsync();
         await RunAsync("kv", "put", "colour", "green", "--receipt", First);
+        await SaveSharedAsync();
         await BeginEpochAsync();
         await RunAsync("kv", "put", "colour", "red");
         await RunAsync("kv", "get", "colour", "--receipt", Later);
@@ -45,6 +51,13 @@ public sealed class ReceiptFiles : IAsyncLifetime
         var copy = _cluster.File($"damaged-{Interlocked.Increment(ref _damaged)}.json");
         await File.WriteAllTextAsync(copy, file.ToJsonString());
         return copy;
+    }
+
+    private async Task SaveSharedAsync()
+    {
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = Crypto.Genesis.Load(Genesis) });
+        var all = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => client.SubmitWithReceiptAsync(KeyValueCommand.Get("colour"u8))));
+        all.Last(proven => proven.Receipt.Content.Place is not null).Receipt.Save(Shared);
     }
 
     /// <summary>The first checkpoint becomes available only when the replicas have written it to disk.</summary>

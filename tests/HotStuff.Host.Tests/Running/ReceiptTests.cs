@@ -57,7 +57,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     [NodeFact]
     public async Task The_JavaScript_verifier_agrees_with_verify()
     {
-        foreach (var file in new[] { files.First, files.Later })
+        foreach (var file in new[] { files.First, files.Later, files.Shared })
         {
             Assert.Contains("proven: command", (await NodeAsync(file)).Succeeded(), StringComparison.Ordinal);
             await RefusesAsync(file, "did not sign this", receipt => receipt["height"] = receipt["height"]!.GetValue<long>() + 1);
@@ -67,6 +67,9 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
             await RefusesAsync(file, "appears twice", receipt => receipt["signatures"]![1] = receipt["signatures"]![0]!.DeepClone());
             await RefusesAsync(file, "is not a validator", receipt => receipt["signatures"]![1]!["replica"] = 4);
         }
+
+        await RefusesAsync(files.Shared, "did not sign this", receipt => receipt["batch"]!["salt"] = new string('0', 64));
+        await RefusesAsync(files.Shared, "path is too short", receipt => receipt["signatures"]![1]!["path"] = new JsonArray());
 
         Assert.Contains("had the value 677265656e", (await NodeAsync(files.Value)).Succeeded(), StringComparison.Ordinal);
         Assert.Contains("had no value", (await NodeAsync(files.NoValue)).Succeeded(), StringComparison.Ordinal);

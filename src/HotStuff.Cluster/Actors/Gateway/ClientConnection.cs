@@ -87,6 +87,12 @@ public sealed class ClientConnection
 
     internal WaitingQueries WaitingQueries { get; }
 
+    /// <inheritdoc cref="ClientHandshake.MarksReceipts"/>
+    internal bool MarksReceipts => _handshake.MarksReceipts;
+
+    /// <inheritdoc cref="ClientOutbox.Key"/>
+    internal ReplyKey? ReplyKey => _outbox.Key;
+
     internal long QueuedBytes => _outbox.QueuedBytes;
 
     internal bool IsEnding => Volatile.Read(ref _reason) != -1;
@@ -156,7 +162,9 @@ public sealed class ClientConnection
     public override string ToString() => $"{ClientId} at {Remote}";
 
     internal bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next) =>
-        _outbox.TrySendResults(batch, epoch, signature, next);
+        TrySendResults(WireValues.ToWire(_options.Replica, epoch, batch, signature, next));
+
+    internal bool TrySendResults(Replies replies) => _outbox.TrySendResults(replies);
 
     internal bool TrySendAnswer(ExecutorActor.Answered answer) => _outbox.TrySendAnswer(answer);
 

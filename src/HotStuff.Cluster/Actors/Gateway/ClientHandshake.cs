@@ -27,6 +27,9 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
     /// <summary>Whether the client's Hello was accepted.</summary>
     public bool IsWelcome { get; private set; }
 
+    /// <summary>Whether the client says which batches need receipts. Any thread may read it once a session is open.</summary>
+    public bool MarksReceipts { get; private set; }
+
     /// <summary>Welcomes or refuses the client. Returns the reason to end the connection, or null.</summary>
     public ClientDisconnect? Greet(HotStuff.ClientProtocol.Hello hello)
     {
@@ -74,6 +77,19 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         return hasKey ? null : ClientDisconnect.BadSignature;
     }
 
+    /// <summary>Agrees on the next reply key. Returns the reason to end the connection, or null.</summary>
+    public ClientDisconnect? ExchangeKeys(KeyExchange offer)
+    {
+        var own = options.Runtime.RandomBytes(ReplyKey.Size);
+        var exchange = new KeyExchange { ClientKey = offer.ClientKey, ReplicaKey = ReplyKey.PublicKeyOf(own) };
+        if (ReplyKey.TryAgree(own, offer.ClientKey, exchange, options.TimeProvider.GetTimestamp()) is not { } key)
+            return ClientDisconnect.BadMessage;
+        // In this order, so that the client has the key before any message that needs it.
+        if (outbox.TrySendSigned(FrameType.KeyExchange, exchange))
+            outbox.Key = key;
+        return null;
+    }
+
     private void SendWelcome(HotStuff.ClientProtocol.Hello hello)
     {
         var committee = options.Epochs?.Current.Committee ?? options.Committee;
@@ -95,11 +111,13 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         if (options.Signatures is { } signatures)
         {
             outbox.ClientNonce = hello.Nonce;
+            MarksReceipts = hello.MarksReceipts;
             if (hello.TakesQueryReplies)
                 outbox.BatchAnswers();
             _nonce = ConnectionStatements.NewNonce(options.Runtime);
             welcome.Height = (ulong)signatures.Height().Number;
             welcome.Nonce = _nonce;
+            welcome.ExchangesKeys = true;
             welcome.ServesLatest = options.ReadIndex is not null;
             welcome.PushesChanges = options.Subscribed is not null;
         }

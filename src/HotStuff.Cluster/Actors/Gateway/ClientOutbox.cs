@@ -3,7 +3,6 @@ using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using Signature = HotStuff.Consensus.Signature;
 
 namespace HotStuff.Cluster.Clients;
 
@@ -30,6 +29,7 @@ internal sealed class ClientOutbox(
     private readonly FrameSender _sender = new(options.MaxQueuedBytes, traffic, credit.Update);
     private long _sentAt = options.TimeProvider.GetTimestamp();
     private AnswerBatcher? _answers;
+    private volatile ReplyKey? _key;
 
     private readonly Lock _announcing = new();
     private bool _followsEpochs;
@@ -41,6 +41,13 @@ internal sealed class ClientOutbox(
 
     /// <summary>Signatures cover this nonce. The handshake sets it before the first signed message.</summary>
     public ByteString ClientNonce { get; set; } = ByteString.Empty;
+
+    /// <summary>Null unless the client has offered a key recently. Everything is signed then.</summary>
+    public ReplyKey? Key
+    {
+        get => _key is { } key && options.TimeProvider.GetElapsedTime(key.OfferedAt) < ReplyKey.UsedFor ? key : null;
+        set => _key = value;
+    }
 
     public long QueuedBytes => _sender.QueuedBytes;
 
@@ -67,11 +74,7 @@ internal sealed class ClientOutbox(
         return false;
     }
 
-    public bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next)
-    {
-        var replies = WireValues.ToWire(options.Replica, epoch, batch, signature, next);
-        return replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);
-    }
+    public bool TrySendResults(Replies replies) => replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);
 
     public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
     {
@@ -143,7 +146,7 @@ internal sealed class ClientOutbox(
             Outcome = (QueryReply.Types.Outcome)answer.Outcome,
             LatestDigest = digest,
         };
-        return _answers?.TrySend(reply, answer.IsFollowed) ?? TrySendSigned(FrameType.QueryReply, reply);
+        return _answers?.TrySend(reply, answer.IsFollowed) ?? TrySendAnswers(FrameType.QueryReply, reply);
     }
 
     /// <summary>Sends a subscription's page, or declines if there is none. Either returns the credit of one query.</summary>
@@ -156,7 +159,7 @@ internal sealed class ClientOutbox(
     }
 
     /// <summary>Lets answers share a signature. The handshake calls it if the client supports that.</summary>
-    public void BatchAnswers() => _answers = new AnswerBatcher(options.TimeProvider, TrySendSigned);
+    public void BatchAnswers() => _answers = new AnswerBatcher(options.TimeProvider, TrySendAnswers);
 
     public bool TrySendStatus(long id, NodeStatus status)
     {
@@ -204,6 +207,15 @@ internal sealed class ClientOutbox(
 
     /// <summary>Tells the client why it is about to be disconnected. A full queue does not change that reason.</summary>
     public void SendLast(FrameType type, IMessage message) => _sender.TrySend(type, message);
+
+    private bool TrySendAnswers(FrameType type, IMessage answers)
+    {
+        if (Key is not { } key)
+            return TrySendSigned(type, answers);
+        var bytes = answers.ToByteString();
+        var statement = ConnectionStatements.Answer(options.Committee.Chain, options.Replica, ClientNonce, (uint)type, bytes.Span);
+        return TrySend(FrameType.Signed, new Signed { Type = (uint)type, Message = bytes, Mac = key.MacOf(statement) });
+    }
 
     private bool OnQueued(bool isQueued)
     {

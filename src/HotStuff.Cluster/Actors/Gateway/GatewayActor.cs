@@ -8,8 +8,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Serves this replica's clients. It accepts commands up to a limit and rejects the rest. It sends results with one signature per client
-/// and reply frame.
+/// Serves this replica's clients. It accepts commands up to a limit and rejects the rest.
 /// </summary>
 /// <remarks>
 /// The actor only routes messages. <see cref="ConnectedClients"/> knows the sessions, <see cref="BatchAdmission"/> their unanswered
@@ -205,7 +204,7 @@ public sealed partial class GatewayActor : UntypedActor
             var results = ofClient.ToList();
             var recipients = _batches.Complete(client, results);
             if (recipients.Count > 0)
-                _results.Send(client.Id, results, recipients);
+                _results.Send(results, recipients);
             _clients.ForgetIfIdle(client);
         }
     }
@@ -220,7 +219,7 @@ public sealed partial class GatewayActor : UntypedActor
 
     private void OnEpoch(CurrentEpoch current)
     {
-        _results.BeginEpoch(current.Configuration.Epoch, current.Signer);
+        _results.BeginEpoch(current.Configuration.Epoch, current.Configuration.Limits.Format, current.Signer);
         _batches.SetLimits(current.Configuration.Limits);
         _clients.AnnounceEpoch(current.Configuration.Epoch);
     }

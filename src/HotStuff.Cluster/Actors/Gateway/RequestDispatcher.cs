@@ -60,6 +60,8 @@ internal sealed class RequestDispatcher(
             (FrameType.OpenSession, true)
                 when options.Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
                 OnOpenSession(open, signatures),
+            (FrameType.KeyExchange, true) when handshake.MarksReceipts && Frame.TryParse(Parsers.KeyExchange, message, out var offer) =>
+                handshake.ExchangeKeys(offer),
             (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) =>
                 submit.TraceParent.IsEmpty ? OnSubmit(submit) : OnTraceParent(submit),
             (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => OnQuery(query),

@@ -1,15 +1,21 @@
+using Google.Protobuf;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>Signs a client's results and sends them, with one signature per frame. Only the gateway actor uses it.</summary>
+/// <summary>
+/// Sends a client's results. A frame has the replica's signature if it may become part of a receipt, or if the connection has no
+/// <see cref="ReplyKey"/>. Only the gateway actor uses it.
+/// </summary>
 internal sealed class ResultSender(ChainId chain, ChainFormat format, IReplicaSigner signer, Epoch epoch, CommandTraces? traces)
 {
     /// <summary>Frame bytes per client batch, in addition to its results.</summary>
     private const int ReplyOverhead = 80;
 
     private IReplicaSigner _signer = signer;
+    private ChainFormat _format = format;
 
     /// <summary>The epoch that replies name.</summary>
     public Epoch Epoch { get; private set; } = epoch;
@@ -17,41 +23,74 @@ internal sealed class ResultSender(ChainId chain, ChainFormat format, IReplicaSi
     /// <summary>The replica that replies recommend for further commands; null if clients should use all gateways.</summary>
     public ReplicaId? NextProposer { get; set; }
 
-    public void BeginEpoch(Epoch next, IReplicaSigner nextSigner)
+    public void BeginEpoch(Epoch next, ChainFormat nextFormat, IReplicaSigner nextSigner)
     {
         Epoch = next;
+        _format = nextFormat;
         _signer = nextSigner;
     }
 
-    public void Send(ClientId client, List<SegmentResults> results, List<ClientConnection> recipients)
+    public void Send(List<SegmentResults> results, List<ClientConnection> recipients)
     {
-        for (var first = 0; first < results.Count;)
+        // A client that marks no batches may make a receipt of any reply.
+        var areMarked = recipients.TrueForAll(connection => connection.MarksReceipts);
+        var byReceipts = results.ToLookup(batch => areMarked ? batch.MarkedBatch is not null : _format.HasReceipts);
+        foreach (var frame in Frames(byReceipts[false], int.MaxValue))
+            SendFrame(frame, recipients, isForReceipts: false, tree: null);
+
+        // Without trees, each command with a receipt is a batch, and a signature for each would cost too much.
+        var hasTrees = areMarked && _format.HasReceiptTrees;
+        foreach (var frame in Frames(byReceipts[true], hasTrees ? 1 : ReceiptDigests.MaxPerSignature))
         {
-            var frame = results.GetRange(first, CountFitting(results, first));
-            first += frame.Count;
-            var statement = format.HasReceipts
-                ? SignedBytes.Reply(chain, Epoch, _signer.Replica, client, SegmentResults.ReceiptsOf(frame))
-                : SignedBytes.Reply(chain, _signer.Replica, client, SegmentResults.DigestOf(frame));
-            var signature = _signer.Sign(statement);
-            if (signature == Signature.None)
-                return;
-            foreach (var connection in recipients)
-                connection.TrySendResults(frame, Epoch, signature, NextProposer);
-            traces?.Replied(frame);
+            var tree = hasTrees && frame[0].MarkedBatch is { Count: > 1 } batch ? new ReceiptTree(batch, frame[0]) : null;
+            SendFrame(frame, recipients, isForReceipts: true, tree);
         }
     }
 
-    /// <summary>How many results, from <paramref name="first"/> on, fit in one frame; at least one.</summary>
-    private static int CountFitting(List<SegmentResults> results, int first)
+    private static IEnumerable<List<SegmentResults>> Frames(IEnumerable<SegmentResults> results, int maxBatches)
     {
-        var free = ClientConnection.MaxRepliesBytes;
-        for (var index = first; index < results.Count; index++)
+        var (frame, bytes) = (new List<SegmentResults>(), 0L);
+        foreach (var batch in results)
         {
-            free -= results[index].Encoded.Length + ReplyOverhead;
-            if (free < 0)
-                return Math.Max(1, index - first);
+            var size = batch.Encoded.Length + ReplyOverhead;
+            if (frame.Count == maxBatches || (frame.Count > 0 && bytes + size > ClientConnection.MaxRepliesBytes))
+            {
+                yield return frame;
+                (frame, bytes) = ([], 0);
+            }
+
+            frame.Add(batch);
+            bytes += size;
         }
 
-        return results.Count - first;
+        if (frame.Count > 0)
+            yield return frame;
+    }
+
+    private void SendFrame(List<SegmentResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree)
+    {
+        var statement = StatementOf(frame, tree);
+        Signature? signature = null;
+        foreach (var connection in recipients)
+        {
+            var key = isForReceipts ? null : connection.ReplyKey;
+            if (key is null && (signature ??= _signer.Sign(statement)) == Signature.None)
+                continue;
+            var replies = WireValues.ToWire(_signer.Replica, Epoch, frame, key is null ? signature!.Value : Signature.None, NextProposer);
+            replies.Mac = key?.MacOf(statement) ?? ByteString.Empty;
+            replies.IsTree = tree is not null;
+            connection.TrySendResults(replies);
+        }
+
+        if (signature != Signature.None)
+            traces?.Replied(frame);
+    }
+
+    private byte[] StatementOf(List<SegmentResults> frame, ReceiptTree? tree)
+    {
+        if (!_format.HasReceipts)
+            return SignedBytes.Reply(chain, _signer.Replica, frame[0].Client, SegmentResults.DigestOf(frame));
+        var digest = tree is null ? SegmentResults.ReceiptsOf(frame) : ReceiptDigests.OfList([tree.Digest]);
+        return SignedBytes.Reply(chain, Epoch, _signer.Replica, frame[0].Client, digest);
     }
 }

@@ -97,7 +97,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
             var executed = setup.Execute(block, took);
             setup.Traces?.Executed(block, setup.Time.GetElapsedTime(started));
             results.AddRange(executed);
-            bytes += executed.Sum(segment => (long)segment.Encoded.Length);
+            bytes += executed.Sum(segment => (long)segment.Encoded.Length + (segment.MarkedBatch?.Encoded.Length ?? 0));
             if (setup.State.IsSnapshotDue)
                 takeSnapshot(block);
             setup.Backend.AfterBlock(block);

@@ -85,7 +85,8 @@ internal static class ConnectionStatements
             replica, Answer(chain, replica, nonce, signed.Type, signed.Message.Span), new Signature(signed.Signature.Memory));
     }
 
-    private static byte[] Answer(ChainId chain, ReplicaId replica, ByteString nonce, uint type, ReadOnlySpan<byte> message)
+    /// <summary>Bytes that the signature or the HMAC of a <see cref="Signed"/> covers.</summary>
+    public static byte[] Answer(ChainId chain, ReplicaId replica, ByteString nonce, uint type, ReadOnlySpan<byte> message)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + Digest.Size + 4 + NonceSize + 4 + Digest.Size];
         var writer = new CanonicalWriter(buffer);

@@ -34,6 +34,7 @@ internal enum FrameType : byte
     QueryReplies = 21,
     Subscribe = 22,
     Push = 23,
+    KeyExchange = 24,
 }
 
 /// <summary>Outcome of reading a frame.</summary>
@@ -159,6 +160,7 @@ internal static class Parsers
     public static readonly MessageParser<Welcome> Welcome = Discarding(ClientProtocol.Welcome.Parser);
     public static readonly MessageParser<Refused> Refused = Discarding(ClientProtocol.Refused.Parser);
     public static readonly MessageParser<OpenSession> OpenSession = Discarding(ClientProtocol.OpenSession.Parser);
+    public static readonly MessageParser<KeyExchange> KeyExchange = Discarding(ClientProtocol.KeyExchange.Parser);
     public static readonly MessageParser<Signed> Signed = Discarding(ClientProtocol.Signed.Parser);
     public static readonly MessageParser<Submit> Submit = Discarding(ClientProtocol.Submit.Parser);
     public static readonly MessageParser<Replies> Replies = Discarding(ClientProtocol.Replies.Parser);

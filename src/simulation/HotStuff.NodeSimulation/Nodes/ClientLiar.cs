@@ -19,6 +19,7 @@ internal sealed class ClientLiar
     private readonly Dictionary<ulong, ByteString> _provenKeys = [];
     private readonly Dictionary<ulong, ByteString> _latestQueries = [];
     private readonly Dictionary<ByteString, QueryReply> _staleReplies = [];
+    private readonly Dictionary<SegmentKey, CommandSegment> _submitted = [];
     private ByteString _nonce = ByteString.Empty;
     private ByteString _earlierAnswer = ByteString.Empty;
     private ClientId _client;
@@ -85,8 +86,8 @@ internal sealed class ClientLiar
             case FrameType.QueryRequest when Parse(Parsers.QueryRequest, frame) is { LatestNonce.IsEmpty: false } request:
                 AnswerStale(request);
                 break;
-            case FrameType.Submit when _dice.Chance(_perMille / 2) && Parse(Parsers.Submit, frame) is { } submit:
-                Reject(submit.Segment.Memory);
+            case FrameType.Submit when Parse(Parsers.Submit, frame) is { } submit:
+                OnSubmit(submit.Segment.Memory);
                 break;
         }
     }
@@ -105,10 +106,14 @@ internal sealed class ClientLiar
         });
     }
 
-    /// <summary>Rejects a batch that the replica orders nevertheless.</summary>
-    private void Reject(ReadOnlyMemory<byte> encoded)
+    /// <summary>Sometimes rejects a batch that the replica orders nevertheless.</summary>
+    private void OnSubmit(ReadOnlyMemory<byte> encoded)
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } batch)
+            return;
+        if (ReceiptMark.IsOn(batch))
+            _submitted[batch.Key] = batch;
+        if (!_dice.Chance(_perMille / 2))
             return;
         SendSigned(FrameType.Rejected, new Rejected
         {
@@ -142,8 +147,11 @@ internal sealed class ClientLiar
         var batch = replies.Segments.Select(segment => WireValues.SignedResults(_client, segment)).OfType<SegmentResults>().ToList();
         if (batch.Count > 0)
         {
-            var statement = SignedBytes.Reply(
-                _chain, WireValues.Epoch(replies.Epoch), _signer.Replica, _client, SegmentResults.ReceiptsOf(batch));
+            // The other results of a false tree are true, so the liar's signature ends up in their receipts.
+            var sent = replies.IsTree ? _submitted.GetValueOrDefault(new(_client, batch[0].FirstSequence, batch[0].Count)) : null;
+            var digest = sent is null ? SegmentResults.ReceiptsOf(batch) : ReceiptDigests.OfList([new ReceiptTree(sent, batch[0]).Digest]);
+            var statement = SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest);
+            (replies.IsTree, replies.Mac) = (sent is not null, ByteString.Empty);
             replies.Signature = ByteString.CopyFrom(_signer.Sign(statement).Bytes.Span);
         }
 
