@@ -7,6 +7,8 @@ if (args is ["state", "memory" or "disk", _, _])
     return LargeState.Run(args[1..]);
 if (args is ["checkpoints", "whole" or "pages", "load" or "bids", _])
     return CheckpointCost.Run(args[1..]);
+if (args is ["identifiers", var identifiers])
+    return IdentifierLoad.Run(int.Parse(identifiers, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["typed"])
     return TypedCost.Run();
 if (args is ["quota", "memory" or "disk"])

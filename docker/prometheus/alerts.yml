@@ -193,3 +193,11 @@ groups:
         annotations:
           summary: The member {{ $labels.member }} uses {{ $value | humanizePercentage }} of its storage quota.
           manual: docs/operate/storage-quota.md#when-a-member-reaches-its-quota
+
+      - alert: HotStuffResponseQuota
+        expr: max by (job, member, commands) (hotstuff_responses_used_bytes / hotstuff_responses_limit_bytes) >= 0.7
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.member }} uses {{ $value | humanizePercentage }} of its room for stored responses.
+          manual: docs/operate/request-identifiers.md#when-a-share-fills-up

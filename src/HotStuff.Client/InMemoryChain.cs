@@ -68,6 +68,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
             Time = _time,
             Version = Version,
             StorageQuota = limits.StorageQuota,
+            ResponseQuota = limits.ResponseQuota,
             TypedFormat = TypedFormat,
         };
     }

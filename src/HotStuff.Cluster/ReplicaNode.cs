@@ -147,7 +147,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         CancellationToken cancellation)
     {
         var opened = await NodeStartup.OpenAsync(environment, settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
-        var node = new ReplicaNode(settings, genesis, opened, loggers);
+        var node = new ReplicaNode(NodeStartup.PlaceState(settings, opened.Epochs, stateMachine), genesis, opened, loggers);
         try
         {
             await node.StartPartsAsync(stateMachine, misbehave, cancellation);

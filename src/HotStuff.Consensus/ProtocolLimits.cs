@@ -46,6 +46,13 @@ public sealed record ProtocolLimits
     public long? StorageQuota { get; init; }
 
     /// <summary>
+    /// The bytes of responses that a typed state machine stores for each member's request ids, 64 KiB to 1 PiB; null for a share of the
+    /// state machine's own limit. With a quota, replicas keep a typed state on disk by default. Without <see cref="Authorities"/>, all
+    /// clients share one quota. Requires <see cref="TypedFormat"/> 3.
+    /// </summary>
+    public long? ResponseQuota { get; init; }
+
+    /// <summary>
     /// Whether snapshots are incremental: they hold digests of pages instead of all entries, so their cost is proportional to the changes.
     /// Only for state machines with an <c>IStateStore</c>; others ignore it.
     /// </summary>
@@ -144,6 +151,8 @@ public sealed record ProtocolLimits
 
         if (StorageQuota is < MinStorageQuota or > MaxStorageQuota)
             return $"storageQuota is {StorageQuota}; allowed: {MinStorageQuota} to {MaxStorageQuota}";
+        if (ResponseQuota is < MinStorageQuota or > MaxStorageQuota)
+            return $"responseQuota is {ResponseQuota}; allowed: {MinStorageQuota} to {MaxStorageQuota}";
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)

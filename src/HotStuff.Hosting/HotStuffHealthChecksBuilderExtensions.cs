@@ -9,7 +9,8 @@ public static class HotStuffHealthChecksBuilderExtensions
     /// <summary>Adds a readiness check and a liveness check.</summary>
     /// <remarks>
     /// <paramref name="name"/>, tagged <c>ready</c>, is healthy when the replica has caught up and reaches a quorum. The same name plus
-    /// <c>-live</c>, tagged <c>live</c>, is healthy while the replica runs.
+    /// <c>-live</c>, tagged <c>live</c>, is healthy while the replica runs. The first is degraded when the stored responses of a
+    /// typed service approach their limit.
     /// </remarks>
     public static IHealthChecksBuilder AddHotStuffReplica(this IHealthChecksBuilder builder, string name = "hotstuff")
     {

@@ -9,8 +9,25 @@ internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadines
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var (isRunning, readiness) = await service.LookAsync().WaitAsync(cancellationToken);
-        return (isReadiness ? readiness.IsReady : isRunning)
-            ? HealthCheckResult.Healthy()
-            : new HealthCheckResult(context.Registration.FailureStatus, isRunning ? readiness.Reason : "the replica is not running");
+        if (!(isReadiness ? readiness.IsReady : isRunning))
+            return new HealthCheckResult(context.Registration.FailureStatus, isRunning ? readiness.Reason : "the replica is not running");
+        return isReadiness && await WarnOfResponsesAsync().WaitAsync(cancellationToken) is { } warning
+            ? HealthCheckResult.Degraded(warning)
+            : HealthCheckResult.Healthy();
+    }
+
+    /// <summary>If the replica's owner is a member, only its share counts. Otherwise one member could degrade the hosts of all.</summary>
+    private async Task<string?> WarnOfResponsesAsync()
+    {
+        if (service.Replica?.Node is not { } node || await service.ReportAsync() is not { Responses: { } shares })
+            return null;
+        var owner = node.Configuration.Limits.Owners.Of(node.Self)?.Id;
+        var isMember = shares.Any(share => share.Owner == owner);
+        return shares.Where(share => share.IsNearlyFull && (!isMember || share.Owner == owner)).Select(Describe).FirstOrDefault();
+
+        string Describe(StateMachine.ResponseShare share) =>
+            $"the stored responses of {node.Genesis.NamesIn(node.Configuration).Of(share.Owner) ?? share.Owner} "
+            + FormattableString.Invariant($"take {share.Used} of {share.Limit} bytes: ")
+            + "docs/operate/request-identifiers.md, \"When a share fills up\"";
     }
 }

@@ -51,6 +51,9 @@ public readonly record struct CommandContext
     /// <summary>The epoch's <see cref="ProtocolLimits.StorageQuota"/>.</summary>
     internal long? StorageQuota { get; init; }
 
+    /// <summary>The epoch's <see cref="ProtocolLimits.ResponseQuota"/>.</summary>
+    internal long? ResponseQuota { get; init; }
+
     /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
     /// <remarks>The bytes derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)

@@ -16,7 +16,6 @@ public sealed class TypedClient
     internal static readonly TimeSpan MaxPatience = TimeSpan.FromHours(1);
 
     private readonly IHotStuffClient _client;
-    private readonly HostRuntime _runtime;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
 
@@ -27,8 +26,7 @@ public sealed class TypedClient
     {
         ArgumentNullException.ThrowIfNull(client);
         _client = client;
-        _runtime = IHostedClient.RuntimeOf(client);
-        _clock = (client as InMemoryClient)?.Clock ?? _runtime.Time;
+        _clock = (client as InMemoryClient)?.Clock ?? IHostedClient.RuntimeOf(client).Time;
         _submitter = new Submitter(client);
     }
 
@@ -201,7 +199,7 @@ public sealed class TypedClient
         {
             var bytes = Envelope.Command(
                 isNamed ? RequestKind.NamedCommand : RequestKind.Command,
-                isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : NewRequestId(now),
+                isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : _submitter.Ids.Next(now),
                 _submitter.DeadlineAfter(now, Patience),
                 CallOf(command));
             var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
@@ -236,16 +234,6 @@ public sealed class TypedClient
         return body.Length < 8
             ? throw Responses.NotTyped()
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
-    }
-
-    // An id starts with the time, because with ascending ids only a few pages of an incremental snapshot change. The rest is unpredictable,
-    // or another client could take the id first.
-    private byte[] NewRequestId(DateTimeOffset now)
-    {
-        var id = new byte[16];
-        BinaryPrimitives.WriteInt64BigEndian(id, now.ToUnixTimeMilliseconds() << 16);
-        _runtime.FillRandom(id.AsSpan(6));
-        return id;
     }
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. CallOf(query)];

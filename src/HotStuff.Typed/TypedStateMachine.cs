@@ -22,7 +22,9 @@ public abstract partial class TypedStateMachine
 
     private const int MaxDetailLength = 1000;
 
-    private readonly EntryStore _store = new(KeyValueFormat.Instance, [0, (byte)OwnEntry.UnnamedResponse], [0, (byte)OwnEntry.Change]);
+    private readonly EntryStore _store = new(
+        KeyValueFormat.Instance, [0, (byte)OwnEntry.UnnamedResponse], [0, (byte)OwnEntry.NamedResponse], [0, (byte)OwnEntry.Change]);
+
     private readonly StoredResponses _responses;
     private readonly ChangeEncoding _changes;
     private readonly TypedViews _views;
@@ -62,6 +64,8 @@ public abstract partial class TypedStateMachine
 
     // A typed command takes about as long as 128 bytes of short key-value commands.
     int IStoredMachine.CommandWeight => 128;
+
+    bool IStoredMachine.StoresResponses => true;
 
     MachineViews IInspectedMachine.Views => _views;
 
@@ -114,8 +118,9 @@ public abstract partial class TypedStateMachine
     protected ClientGrant? Caller { get; private set; }
 
     /// <summary>
-    /// The limit of the responses that are stored for retries, in typed format 2: 1 GiB by default. It is part of the rules, so the value
-    /// for a version that has been active must never change.
+    /// The limit of the responses that are stored for retries, from typed format 2: 1 GiB by default. It is part of the rules, so the value
+    /// for a version that has been active must never change. For commands with a request id, a chain's
+    /// <see cref="ProtocolLimits.ResponseQuota"/> replaces it.
     /// </summary>
     /// <param name="version">The version of the rules.</param>
     public virtual long MaxStoredResponseBytesIn(int version) => DefaultMaxStoredResponseBytes;

@@ -63,6 +63,21 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
+    public void A_response_quota_is_part_of_the_chain_id_and_needs_typed_format_3()
+    {
+        With(1L << 50).Save(FilePath);
+
+        Assert.Equal(1L << 50, Genesis.Load(FilePath).Limits.ResponseQuota);
+        Assert.Distinct([With(null).ChainId, With(1L << 50).ChainId, With(1L << 40).ChainId]);
+        Assert.Throws<ConfigurationProblemException>(() => With(1000));
+        Assert.Throws<ConfigurationProblemException>(() => With(1L << 40, format: 2));
+
+        Genesis With(long? quota, int format = 3) => Genesis.Create(
+            _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures,
+            _genesis.Limits with { ResponseQuota = quota, TypedFormat = format, MaxResultBytes = 1 << 30 }, _genesis.Validators, _genesis.Commitments);
+    }
+
+    [Fact]
     public void A_result_limit_changes_the_chain_id_and_is_written_only_when_set()
     {
         var limited = Genesis.Create(

@@ -32,6 +32,18 @@ public sealed class DefaultChainTests : IDisposable
         Assert.Equal(Expected, TermsIn($"out/{genesis}"));
     }
 
+    [Theory]
+    [InlineData(64L << 30)]
+    [InlineData(1L << 30, "--response-quota", "1GiB")]
+    [InlineData(null, "--response-quota", "none")]
+    [InlineData(null, "--typed-format", "2")]
+    public async Task A_provisioned_program_gets_a_response_quota(long? quota, params string[] options)
+    {
+        await RunAsync(["provision", "--hosts", "a", "--program", "/opt/shop/Shop", "--out", _directory.File("out"), .. options]);
+
+        Assert.Equal(quota, TermsIn("out/operator/genesis.json").Limits.ResponseQuota);
+    }
+
     [Fact]
     public async Task Members_assemble_the_default_chain()
     {
@@ -41,7 +53,7 @@ public sealed class DefaultChainTests : IDisposable
 
         var terms = TermsIn("genesis.json");
         Assert.Equal("alpha", Assert.Single(terms.Limits.Owners.All).Name);
-        Assert.Equal(Expected with { Limits = Expected.Limits with { Owners = terms.Limits.Owners } }, terms);
+        Assert.Equal(Expected with { Limits = Expected.Limits with { Owners = terms.Limits.Owners, ResponseQuota = 64L << 30 } }, terms);
     }
 
     [Fact]

@@ -57,15 +57,13 @@ public sealed class StoredResponseTests
         byte[] late = Command(1, "Order", Order, Start + 9), early = Command(2, "Order", Order, Start);
         _office.Run(late, format: 2);
         _office.Run(early, format: 2);
-        Assert.Equal("cggjju", InternalEntries());
+        Assert.Equal("cggjju", _office.OwnEntriesOf());
 
         Assert.Equal("\02"u8, _office.Run(early, Start + 60_000, format: 2, session: 2));
         Assert.Equal((byte)AnswerKind.OutOfTime, _office.Run(early, Start + 60_001, format: 2)[0]);
         Assert.Equal("\01"u8, _office.Run(late, Start + 60_009, format: 2));
         _office.Run(Envelope.Tick, Start + 60_010, format: 2);
-        Assert.Equal("cjj", InternalEntries());
-
-        string InternalEntries() => string.Concat(_office.EntriesOf().Where(entry => entry.Key[0] == 0).Select(entry => (char)entry.Key[1]));
+        Assert.Equal("cjj", _office.OwnEntriesOf());
     }
 
     [Fact]

@@ -9,7 +9,7 @@ namespace HotStuff.Web.Tests;
 public sealed partial class MetricsTests
 {
     [Fact]
-    public async Task The_storage_quota_and_its_use_are_exported()
+    public async Task The_quotas_and_their_use_are_exported()
     {
         await using var server = await ServerUnderTest.StartAsync();
 
@@ -17,6 +17,8 @@ public sealed partial class MetricsTests
 
         Assert.Matches("hotstuff_storage_used_bytes{[^}]*member=\"all\"[^}]*} 81000", served);
         Assert.Matches("hotstuff_storage_quota_bytes{[^}]*} 100000", served);
+        Assert.Matches("hotstuff_responses_used_bytes{[^}]*commands=\"withId\"[^}]*} 700", served);
+        Assert.Matches("hotstuff_responses_limit_bytes{[^}]*commands=\"withId\"[^}]*} 900", served);
     }
 
     [Fact]

@@ -445,3 +445,17 @@ tests:
         eval_time: 14m
         exp_samples:
           - { labels: '{alertname="HotStuffStorageQuota", member="alpha"}', value: 1 }
+
+  - name: one member approaches its limit of stored responses
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_responses_limit_bytes{job="hotstuff", instance="a", member="alpha", commands="withId"}', values: '100e6x20' }
+      - { series: 'hotstuff_responses_limit_bytes{job="hotstuff", instance="a", member="beta", commands="withId"}', values: '100e6x20' }
+      - { series: 'hotstuff_responses_used_bytes{job="hotstuff", instance="a", member="alpha", commands="withId"}', values: '60e6+1e6x20' }
+      - { series: 'hotstuff_responses_used_bytes{job="hotstuff", instance="a", member="beta", commands="withId"}', values: '60e6x20' }
+    promql_expr_test:
+      - { expr: 'count by (alertname, member) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - expr: 'count by (alertname, member) (ALERTS{alertstate="firing"})'
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="HotStuffResponseQuota", member="alpha"}', value: 1 }

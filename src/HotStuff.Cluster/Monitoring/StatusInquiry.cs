@@ -40,6 +40,8 @@ public sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool 
 
     internal StateMachine.StorageUsage? Storage { get; init; }
 
+    internal IReadOnlyList<StateMachine.ResponseShare>? Responses { get; init; }
+
     internal StatusInquiry About(Replica replica, PeersSnapshot peers) => this with
     {
         Replica = replica.Status,

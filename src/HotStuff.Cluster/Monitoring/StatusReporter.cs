@@ -60,6 +60,7 @@ internal sealed class StatusReporter(
             Protocol = inquiry.Replica,
             Peers = StatesOf(inquiry.Peers),
             Storage = inquiry.Storage,
+            Responses = inquiry.Responses,
         };
         var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
         return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };

@@ -64,6 +64,14 @@ internal static class NodeStartup
         }
     }
 
+    /// <summary>Puts a typed state on disk if the chain has a response quota, with which one member could fill the memory.</summary>
+    public static NodeSettings PlaceState(NodeSettings settings, NodeEpochs epochs, IStateMachine stateMachine) =>
+        settings is { State.FollowsChain: true, Durability: not Durability.Memory }
+        && stateMachine is IStoredMachine { StoresResponses: true }
+        && epochs.HasResponseQuota
+            ? settings with { State = settings.State with { IsOnDisk = true } }
+            : settings;
+
     private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
     {
         if (!MachineNames.IsValid(stateMachine.StateMachineName))

@@ -158,6 +158,11 @@ public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 
 
     /// <summary>The number of commands that triggers a write batch. Short simulations lower it.</summary>
     internal long? BatchCommands { get; init; }
+
+    /// <summary>Whether the chain decides where the state is: <c>hotstuff.state.store = auto</c>.</summary>
+    internal bool FollowsChain { get; init; }
+
+    internal static StateSettings Of(string store, long cacheBytes) => new(store == "disk", cacheBytes) { FollowsChain = store == "auto" };
 }
 
 /// <summary>The file that the log goes to.</summary>

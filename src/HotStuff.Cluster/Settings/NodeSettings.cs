@@ -157,7 +157,7 @@ public sealed record NodeSettings
         OfflineFile = read.OptionalFile("offline-file"),
         WarmUp = read.Duration("warm-up", "0 ms", "10 m"),
         Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
-        State = new StateSettings(read.OneOf("state.store", "memory", "disk") == "disk", read.Bytes("state.cache", "8 MiB", "1024 GiB")),
+        State = StateSettings.Of(read.OneOf("state.store", "memory", "disk", "auto"), read.Bytes("state.cache", "8 MiB", "1024 GiB")),
         LogLevel = read.OneOf("log-level", "debug", "info", "warning", "error", "off"),
         LogFile = new LogFileSettings(
             read.OptionalFile("log-file.path"),

@@ -148,6 +148,7 @@ public sealed partial class ReplicatedState
             TypedFormat = Limits.TypedFormat,
             BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps,
             StorageQuota = Limits.StorageQuota,
+            ResponseQuota = Limits.ResponseQuota,
         };
         for (var i = 0; i < results.Length; i++)
         {

@@ -50,6 +50,9 @@ internal class MachineViews(IStateMachine machine)
 
     public virtual Listing Changes(Paging paging) => throw Lacks("changes", "a TypedStateMachine");
 
+    /// <summary>The shares of an epoch's members in the stored responses of a typed service.</summary>
+    public virtual IReadOnlyList<ResponseShare> ResponseShares(Consensus.ProtocolLimits chain) => [];
+
     /// <summary>The name and arguments of an untrusted command or query, which may be truncated.</summary>
     public virtual (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => (null, Shown.Text(command));
 

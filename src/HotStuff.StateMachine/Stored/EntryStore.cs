@@ -14,6 +14,9 @@ internal interface IStoredMachine
     /// </summary>
     int CommandWeight => 0;
 
+    /// <summary>Whether <see cref="ProtocolLimits.ResponseQuota"/> applies.</summary>
+    bool StoresResponses => false;
+
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 

@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 
 namespace HotStuff.Typed;
 
-/// <summary>Shows a typed service to its operator. It reads the stored JSON, so it runs none of the service's code.</summary>
+/// <summary>Shows a typed service to its operator. It reads the stored JSON, so it runs none of the service's handlers.</summary>
 internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : MachineViews(machine)
 {
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -37,6 +37,26 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
             return RowsByIndex(table, rows, paging);
         return RangeOf(rows, table.Prefix, table.KeyFormat, $"table {table.Name}")
             .List(store.Entries, paging, (key, row) => WithRow([], table, key.AsSpan(table.Prefix.Length), row));
+    }
+
+    public override IReadOnlyList<ResponseShare> ResponseShares(Consensus.ProtocolLimits chain)
+    {
+        var (clock, quota) = (Clock.Read(store), new ResponseQuota(store));
+        var limits = new ResponseLimits(machine.MaxStoredResponseBytesIn(Math.Max(1, clock.Version)), chain.ResponseQuota);
+        var owners = chain.Authorities?.Keys.Select(chain.Owners.IdOf).Distinct(StringComparer.Ordinal) ?? [ResponseShare.Everybody];
+        ResponsePool[] pools = chain.TypedFormat switch
+        {
+            1 => [],
+            2 => [ResponsePool.Writing],
+            _ => [ResponsePool.Writing, ResponsePool.Unnamed],
+        };
+        return [.. owners.SelectMany(_ => pools, ShareOf)];
+
+        ResponseShare ShareOf(string owner, ResponsePool pool)
+        {
+            var (used, limit) = quota.ShareOf(pool, chain.Authorities is null ? [] : Convert.FromHexString(owner), limits, clock);
+            return new ResponseShare(owner, IsNamed: pool == ResponsePool.Writing, used, limit);
+        }
     }
 
     public override Listing Timers(Paging paging)

@@ -58,10 +58,10 @@ internal record struct Clock
     /// <summary>Responses that were stored in format 1 may exist until this time.</summary>
     public long Format1ResponsesUntil { get; set; }
 
-    /// <summary>The size of the stored responses of commands that changed the state.</summary>
+    /// <summary>The size of <see cref="ResponsePool.Writing"/>.</summary>
     public long WritingResponseBytes { get; set; }
 
-    /// <summary>The size of the other stored responses.</summary>
+    /// <summary>The size of <see cref="ResponsePool.Other"/>.</summary>
     public long OtherResponseBytes { get; set; }
 
     /// <summary>The extra room that the change feed has after a burst of changes.</summary>
@@ -76,10 +76,16 @@ internal record struct Clock
     /// <summary>No stored response of an unnamed command has an earlier deadline.</summary>
     public long NextDeadline { get; set; }
 
-    /// <summary>The last version that began before format 3. Only that format stores this and the phase.</summary>
+    /// <summary>The last version that began before format 3. Only that format stores this and the following counters.</summary>
     public int VersionBeforeFormat3 { get; set; }
 
     public VersionPhase Phase { get; set; }
+
+    /// <summary>The size of <see cref="ResponsePool.Unnamed"/>.</summary>
+    public long UnnamedResponseBytes { get; set; }
+
+    /// <summary>None of the <see cref="NamedResponses"/> expires earlier.</summary>
+    public long NextNamedExpiry { get; set; }
 
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
 
@@ -110,12 +116,14 @@ internal record struct Clock
             NextDeadline = from.Int64(),
             VersionBeforeFormat3 = from.Int32(),
             Phase = (VersionPhase)from.Byte(),
+            UnnamedResponseBytes = from.Int64(),
+            NextNamedExpiry = from.Int64(),
         };
     }
 
     public readonly void Write(EntryStore store)
     {
-        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1];
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1 + (2 * 8)];
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
@@ -130,6 +138,7 @@ internal record struct Clock
         {
             writer.Int32(VersionBeforeFormat3);
             writer.Byte((byte)Phase);
+            Write(ref writer, [UnnamedResponseBytes, NextNamedExpiry]);
         }
 
         store.Put(Key, bytes[..writer.Length]);

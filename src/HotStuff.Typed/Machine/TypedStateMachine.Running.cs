@@ -164,7 +164,7 @@ public abstract partial class TypedStateMachine
             return;
         // Nothing is rewritten, because each format reads all entries of the earlier ones.
         if (!IsFormat2)
-            _clock.Format1ResponsesUntil = StoredResponses.AllExpiredAt(_clock);
+            _clock.Format1ResponsesUntil = LegacyResponses.AllExpiredAt(_clock);
         if (!_clock.IsFormat3)
             _clock.VersionBeforeFormat3 = _clock.Version;
         _clock.Format = _context.TypedFormat;
@@ -250,14 +250,14 @@ public abstract partial class TypedStateMachine
 
     private byte[] RunOnceInFormat1(in Envelope command)
     {
-        var key = StoredResponses.Format1KeyOf(command, Caller);
+        var key = LegacyResponses.Format1KeyOf(command, Caller);
         var fingerprint = Fingerprint.InFormat1(command.Body);
-        if (_responses.Find(key, fingerprint) is { } known)
+        if (_responses.Legacy.Find(key, fingerprint) is { } known)
             return Repeat(known);
         if (StoredResponses.CheckDeadline(command, _clock) is { } untimely)
             return untimely;
         var answer = Run(command.Body, TryRead(command.Body, isQuery: false), ChangeCause.Client);
-        _responses.AddFormat1(command, key, fingerprint, answer, ref _clock);
+        _responses.Legacy.AddFormat1(command, key, fingerprint, answer, ref _clock);
         return answer;
     }
 
@@ -265,30 +265,31 @@ public abstract partial class TypedStateMachine
     {
         var read = TryRead(command.Body, isQuery: false);
         var requester = Requester.Of(_context);
+        var isNamed = command.Kind == RequestKind.NamedCommand;
         // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
-        var fingerprint = command.Kind == RequestKind.NamedCommand ? MeaningOf(command.Body.ToArray(), read?.Handler) : [];
-        var key = StoredResponses.KeyOf(command, requester);
-        if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request)) is { } known)
+        var fingerprint = isNamed ? MeaningOf(command.Body.ToArray(), read?.Handler) : UnnamedResponses.FingerprintOf(command, requester);
+        if ((_responses.Find(command, requester, fingerprint, _clock) ?? FindInFormat1(command, read?.Request)) is { } known)
             return Repeat(known);
         if (StoredResponses.CheckDeadline(command, _clock) is { } untimely)
             return untimely;
         if (IsMigrating)
             return [(byte)AnswerKind.Migrating];
 
-        var maxBytes = MaxStoredResponseBytesIn(RulesVersion);
-        if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, maxBytes, _clock))
+        var limits = new ResponseLimits(MaxStoredResponseBytesIn(RulesVersion), _context.ResponseQuota);
+        var writing = _clock.IsFormat3 && !isNamed ? ResponsePool.Unnamed : ResponsePool.Writing;
+        if (read is not null && !_responses.Quota.HasRoom(writing, requester, limits, _clock))
             return [(byte)AnswerKind.NoRoom];
 
         var lastChange = _clock.LastChange;
         var answer = Run(command.Body, read, ChangeCause.Client);
-        var pool = _clock.LastChange > lastChange ? ResponsePool.Writing : ResponsePool.Other;
+        var pool = _clock.LastChange > lastChange ? writing : ResponsePool.Other;
         if ((AnswerKind)answer[0] is AnswerKind.NotUnderstood or AnswerKind.Denied
-            || (pool == ResponsePool.Other && !_responses.HasRoom(pool, requester, maxBytes, _clock)))
+            || (pool == ResponsePool.Other && !_responses.Quota.HasRoom(pool, requester, limits, _clock)))
         {
             return [(byte)AnswerKind.NotStored, .. answer];
         }
 
-        _responses.Add(command, key, fingerprint, answer, pool, requester, ref _clock);
+        _responses.Add(command, new NewResponse(requester, pool, fingerprint, answer), ref _clock);
         return answer;
     }
 
@@ -307,11 +308,11 @@ public abstract partial class TypedStateMachine
     {
         if (_clock.Time > _clock.Format1ResponsesUntil)
             return null;
-        var key = StoredResponses.Format1KeyOf(command, Caller);
-        var known = _responses.Find(key, Fingerprint.InFormat1(command.Body));
+        var key = LegacyResponses.Format1KeyOf(command, Caller);
+        var known = _responses.Legacy.Find(key, Fingerprint.InFormat1(command.Body));
         return known is [(byte)AnswerKind.RequestReused] && record is not null
             && TryEncode(() => Envelope.Call(record, RulesVersion)) is { } escaped
-            ? _responses.Find(key, Fingerprint.InFormat1(escaped))
+            ? _responses.Legacy.Find(key, Fingerprint.InFormat1(escaped))
             : known;
     }
 

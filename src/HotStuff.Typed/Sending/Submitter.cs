@@ -16,6 +16,8 @@ internal sealed class Submitter(IHotStuffClient client)
     // The chain's time when it last rejected a deadline, in Unix milliseconds. It stays ahead of all clocks after they were set back.
     private long _chainTime;
 
+    public GeneratedIds Ids { get; } = new(client);
+
     public static bool IsTransient(HotStuffClientException failure) => !failure.ResultsDiffer && failure.Reason
         is ClientFailure.TimedOut or ClientFailure.Overloaded or ClientFailure.NoQuorumReachable or ClientFailure.SessionExpired
         or ClientFailure.Rejected;
@@ -47,7 +49,13 @@ internal sealed class Submitter(IHotStuffClient client)
                 }
 
                 if (FailureOf(status, answer.Span, isUnsettled) is not { } found)
+                {
+                    // Only the stored response keeps an attempt that is still in flight from running.
+                    if (!isUnsettled)
+                        Ids.Release(request);
                     return (answer, receipt);
+                }
+
                 failure = found;
                 isTransient = answer.Span is not [(byte)AnswerKind.NotStored or (byte)AnswerKind.NoRoom, ..];
             }
@@ -100,8 +108,8 @@ internal sealed class Submitter(IHotStuffClient client)
         [(byte)AnswerKind.Migrating] => Responses.Migrating(),
         [(byte)AnswerKind.NoRoom] => new(
             ClientFailure.Overloaded,
-            $"this caller has used up its share of the stored responses ({nameof(TypedStateMachine.MaxStoredResponseBytesIn)}); "
-            + "retry when some have expired")
+            "this caller has used up its share of the stored responses "
+            + $"(the chain's --response-quota, or {nameof(TypedStateMachine.MaxStoredResponseBytesIn)}); retry when some have expired")
         {
             MayHaveRun = false,
         },

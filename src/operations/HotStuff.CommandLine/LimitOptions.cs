@@ -9,6 +9,9 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 {
     private const int Mebibyte = 1024 * 1024;
 
+    // A day of 1,000 commands/s, with results of 300 bytes, stays below the warnings.
+    private const long ServiceResponseQuota = 64L * 1024 * Mebibyte;
+
     private readonly Option<int?> _blockBytes = Size(
         "--block-bytes", "The maximum payload size of a block, in bytes", 1024, 16 * Mebibyte, defaults?.MaxBlockBytes);
 
@@ -31,6 +34,13 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     private readonly Option<long?> _storageQuota = NewOption.BytesOrNone(
         "--storage-quota",
         "The bytes that each member may store in the state, such as 2GiB, or none",
+        ProtocolLimits.MinStorageQuota,
+        ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
+
+    private readonly Option<long?> _responseQuota = NewOption.BytesOrNone(
+        "--response-quota",
+        "The bytes of responses that a typed service keeps on disk for each member's request identifiers, or none; "
+        + "64GiB for a chain of members or of a provisioned program",
         ProtocolLimits.MinStorageQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
@@ -76,6 +86,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, _wide, Authorities,
         Machine,
         _storageQuota,
+        _responseQuota,
     ];
 
     /// <summary>The value of <see cref="Checkpoints"/> that these limits have.</summary>
@@ -90,6 +101,12 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     /// <summary>The limits of a new chain. A later round of a key ceremony may repeat --wide without resetting the agreed limits.</summary>
     public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis) =>
         WithGiven(arguments, arguments.GivenValue(_wide) && basis.MaxResultBytes is null ? Wide(basis) : basis);
+
+    /// <summary>Adds the default response quota to a new chain that may run a typed service in production.</summary>
+    public ProtocolLimits ForService(ParseResult arguments, ProtocolLimits limits) =>
+        arguments.IsGiven(_responseQuota) || limits.TypedFormat < 3 || MachineNames.IsBuiltIn(limits.StateMachine)
+            ? limits
+            : limits with { ResponseQuota = ServiceResponseQuota };
 
     /// <summary>
     /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
@@ -125,6 +142,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         SnapshotBlocks = arguments.GivenValue(SnapshotBlocks) ?? basis.SnapshotBlocks,
         SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
         StorageQuota = arguments.GivenValue(_storageQuota) switch { null => basis.StorageQuota, 0 => null, var bytes => bytes },
+        ResponseQuota = arguments.GivenValue(_responseQuota) switch { null => basis.ResponseQuota, 0 => null, var bytes => bytes },
         PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
         StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
         TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,

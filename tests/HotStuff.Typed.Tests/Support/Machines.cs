@@ -47,6 +47,10 @@ internal static class Machines
             .Select(entry => KeyValuePair.Create(entry.Key.ToArray(), entry.Value.ToArray())),
     ];
 
+    /// <summary>The kind of each internal entry, as a letter.</summary>
+    public static string OwnEntriesOf(this IStateMachine machine) =>
+        string.Concat(machine.EntriesOf().Where(entry => entry.Key[0] == 0).Select(entry => (char)entry.Key[1]));
+
     /// <summary>The first page of the change feed.</summary>
     public static List<Change> ChangesOf(this IStateMachine machine)
     {

@@ -115,6 +115,9 @@ internal sealed class NodeEpochs
 
     public EpochConfiguration Current => _current;
 
+    /// <summary>Whether the latest known epoch has a response quota, or the one that this replica is prepared for.</summary>
+    public bool HasResponseQuota => (Known.Chain.Latest.Limits.ResponseQuota ?? _next?.Limits.ResponseQuota) is not null;
+
     /// <summary>Whether another validator exists, from which this node can fetch a lost state.</summary>
     public bool HasPeers => _current.Validators.Any(validator => validator.Replica != _self);
 

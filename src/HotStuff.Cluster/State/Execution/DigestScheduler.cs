@@ -15,6 +15,8 @@ internal sealed class DigestScheduler(ExecutorSetup setup, Action<TimeSpan> call
     private readonly List<(StatusInquiry Inquiry, IActorRef Asker)> _waiting = [];
     private TimeSpan _cost;
     private long _ended;
+    private IReadOnlyList<StateMachine.ResponseShare>? _shares;
+    private Height _sharesAt;
 
     /// <summary>Answers now, or schedules <see cref="Answer"/> for the end of the pause.</summary>
     public void Ask(StatusInquiry inquiry, IActorRef asker)
@@ -48,5 +50,14 @@ internal sealed class DigestScheduler(ExecutorSetup setup, Action<TimeSpan> call
         DuplicatesSuppressed = setup.State.DuplicatesSuppressed,
         Digest = digest,
         Storage = setup.State.Inspector.Usage(),
+        Responses = ResponseShares(),
     };
+
+    // Any client can ask for the status, and the shares may have to be read from disk.
+    private IReadOnlyList<StateMachine.ResponseShare> ResponseShares()
+    {
+        if (_shares is null || _sharesAt != setup.State.Height)
+            (_shares, _sharesAt) = (setup.State.Inspector.Machine.ResponseShares(setup.State.Limits), setup.State.Height);
+        return _shares;
+    }
 }

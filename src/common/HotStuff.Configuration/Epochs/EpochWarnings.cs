@@ -73,6 +73,8 @@ internal static class EpochWarnings
             yield return $"writes that take a member above {after.StorageQuota} stored bytes are refused";
         if (before.StorageQuota < (after.StorageQuota ?? long.MaxValue))
             yield return "each member may store more, so check that your replica has the memory and the disk space";
+        if (after.ResponseQuota != before.ResponseQuota)
+            yield return OfResponseQuota(before.ResponseQuota, after.ResponseQuota);
         if (after.MaxCommandBytes < before.MaxCommandBytes)
             yield return $"commands above {after.MaxCommandBytes} bytes are rejected";
         if (EpochRules.TakesRoomOfSalvage(current, next))
@@ -80,6 +82,14 @@ internal static class EpochWarnings
         if (after.SnapshotBlocks < before.SnapshotBlocks || after.SnapshotBytes < before.SnapshotBytes)
             yield return "snapshots become more frequent, so the replicas delete old blocks sooner";
     }
+
+    private static string OfResponseQuota(long? before, long? after) => (before, after) switch
+    {
+        (_, null) => "a typed service returns to its own limit of responses, and at a restart to memory unless hotstuff.state.store = disk",
+        (null, _) => $"each member may store {after} bytes of responses: first restart a typed service with hotstuff.state.store = disk",
+        _ when after < before => $"a member with {after} bytes of stored responses cannot send commands with request identifiers",
+        _ => "each member may store more responses, so check that your replica has the disk space",
+    };
 
     private static IEnumerable<string> OfAddresses(EpochTerms current, EpochTerms next, OwnerNames names)
     {

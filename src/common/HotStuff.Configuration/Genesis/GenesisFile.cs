@@ -137,6 +137,8 @@ internal static class GenesisFile
             json["maxResultBytes"] = results;
         if (limits.StorageQuota is { } quota)
             json["storageQuota"] = quota;
+        if (limits.ResponseQuota is { } responses)
+            json["responseQuota"] = responses;
         return json;
     }
 
@@ -221,6 +223,7 @@ internal static class GenesisFile
             SnapshotBytes = Limit("snapshotBytes"),
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
             StorageQuota = fields.Has("storageQuota") ? fields.Long("storageQuota", ProtocolLimits.MinStorageQuota) : null,
+            ResponseQuota = fields.Has("responseQuota") ? fields.Long("responseQuota", ProtocolLimits.MinStorageQuota) : null,
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
             StateMachine = terms.OptionalText("stateMachine"),

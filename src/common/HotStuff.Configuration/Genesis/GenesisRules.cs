@@ -87,6 +87,8 @@ internal static class GenesisRules
         // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
         if (limits is { StorageQuota: not null, TypedFormat: < 3 })
             throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3: add --typed-format 3");
+        if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
+            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3: add --typed-format 3");
         if (OwnersFormat.Problem(limits) is { } ambiguous)
             throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
@@ -161,7 +163,7 @@ internal static class GenesisRules
             .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
         ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
-        var size = 128 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
+        var size = 160 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
             + 4 + MachineNames.MaxLength + 3 + Digest.Size
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
@@ -197,6 +199,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"r{results}")));
         if (genesis.Limits.StorageQuota is { } quota)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"q{quota}")));
+        if (genesis.Limits.ResponseQuota is { } responses)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"i{responses}")));
         if (genesis.Limits.BatchDigests)
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)

@@ -17,6 +17,8 @@ internal sealed class NodeMetrics : IDisposable
     public const string RequestTime = "hotstuff.request_time";
     public const string ValidatorWorking = "hotstuff.validator_working";
     public const string StorageUsed = "hotstuff.storage_used";
+    public const string ResponsesUsed = "hotstuff.responses_used";
+    public const string ResponsesLimit = "hotstuff.responses_limit";
 
     private readonly Meter _meter = new(NodeInstruments.MeterName);
     private readonly NodeObserver _observer;
@@ -38,6 +40,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveExpiriesAndDisk(node);
         ObserveBackupAndArchive(node);
         ObserveStorageQuota(node);
+        ObserveResponses(node);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
         Gauge("hotstuff.paused", null, "1 if an operator has paused the replica, else 0", () => node.IsPaused ? 1 : 0);
@@ -223,6 +226,23 @@ internal sealed class NodeMetrics : IDisposable
             var names = node.Genesis.NamesIn(node.Configuration);
             foreach (var (owner, bytes) in storage.Members)
                 yield return new(bytes, _replica, new("member", names.Of(owner) ?? owner));
+        }
+    }
+
+    private void ObserveResponses(IOperatedNode node)
+    {
+        _meter.CreateObservableGauge(ResponsesUsed, () => Each(share => share.Used), "By", "The size of a member's stored responses");
+        _meter.CreateObservableGauge(
+            ResponsesLimit, () => Each(share => share.Limit), "By", "The size from which the member's commands can be rejected");
+
+        IEnumerable<Measurement<long>> Each(Func<StateMachine.ResponseShare, long> value)
+        {
+            var names = node.Genesis.NamesIn(node.Configuration);
+            foreach (var share in _report?.Responses ?? [])
+            {
+                var member = names.Of(share.Owner) ?? share.Owner;
+                yield return new(value(share), _replica, new("member", member), new("commands", share.IsNamed ? "withId" : "withoutId"));
+            }
         }
     }
 

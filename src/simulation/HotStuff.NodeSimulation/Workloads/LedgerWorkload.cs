@@ -284,9 +284,12 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private void VerifyGarbageIsNotStored(Ledger ledger)
     {
         using var entry = ((IStoredMachine)ledger).Store.Entries.OpenCursor();
-        var responses = 0;
+        var kinds = new List<OwnEntry>();
         for (entry.Seek([0], [1]); entry.IsValid; entry.Next())
-            responses += (OwnEntry)entry.Key[1] is OwnEntry.Response or OwnEntry.UnnamedResponse ? 1 : 0;
+            kinds.Add((OwnEntry)entry.Key[1]);
+        if (kinds.Count(kind => kind == OwnEntry.RequestId) != kinds.Count(kind => kind == OwnEntry.NamedResponse))
+            World.Fail(Checks.Bounded, "the index of request ids does not match the stored responses");
+        var responses = kinds.Count(kind => kind is OwnEntry.Format2Response or OwnEntry.NamedResponse or OwnEntry.UnnamedResponse);
         if (responses > _lastId)
             World.Fail(Checks.Bounded, $"the state has {responses} responses after {_lastId} valid requests");
     }

@@ -242,7 +242,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                       medium: Memory
             {string.Join('\n', machine.Roles.Select(role => Secret(name, role)))}
               volumeClaimTemplates:
-            {Claim("data", "20Gi")}{(machine.ArchiveVolume is null ? "" : Claim("archive", "100Gi"))}
+            {Claim("data", $"{20 + machine.ResponseGibibytes}Gi")}{(machine.ArchiveVolume is null ? "" : Claim("archive", "100Gi"))}
             """;
     }
 

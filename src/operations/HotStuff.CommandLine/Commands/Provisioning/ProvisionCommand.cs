@@ -153,7 +153,7 @@ internal sealed class ProvisionCommand : HostCommand
         if (GenesisRules.AllowedInsteadOf(terms.Protocol, replicas) is { } allowed)
             throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
-        var limits = terms.Limits;
+        var limits = arguments.IsGiven(_program) ? _terms.Limits.ForService(arguments, terms.Limits) : terms.Limits;
         // In an older format, only the nodes' settings name a built-in machine.
         if (!limits.Format.MayNameStateMachine && MachineNames.IsBuiltIn(limits.StateMachine))
             limits = limits with { StateMachine = null };

@@ -33,6 +33,12 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>The path of the program that hosts the replica; null for <c>hotstuff node</c>.</summary>
     public string? Program { get; init; }
 
+    /// <summary>The disk space for all members' response quotas, and as much again for compactions and checkpoints.</summary>
+    public long ResponseGibibytes =>
+        Program is not null && (Epoch?.Configuration.Limits ?? genesis.Limits) is { ResponseQuota: { } quota } limits
+            ? (2 * quota * (limits.Authorities?.Keys.Length ?? 1)) >> 30
+            : 0;
+
     /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
     public string? StateMachine { get; init; }
 

@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace HotStuff.Typed;
 
-/// <summary>The owner of a stored response in typed format 2.</summary>
+/// <summary>The owner of a stored response from typed format 2.</summary>
 /// <param name="IdScope">Separates request ids: a digest of the grant's owner and name. Empty on chains without authorities.</param>
 /// <param name="Accounts">
 /// The accounts that pay for the response, one after the other. An authority can issue any number of names, so it pays as well as the name.
@@ -13,6 +12,9 @@ namespace HotStuff.Typed;
 internal readonly record struct Requester(byte[] IdScope, byte[] Accounts)
 {
     public const int AccountBytes = 16;
+
+    /// <summary>The account of the grant's owner. Empty on chains without authorities, whose clients count as one member.</summary>
+    public ReadOnlySpan<byte> Member => IdScope.Length == 0 ? [] : Accounts.AsSpan(0, AccountBytes);
 
     public static Requester Of(in CommandContext context)
     {
@@ -23,7 +25,7 @@ internal readonly record struct Requester(byte[] IdScope, byte[] Accounts)
             return new Requester([], session);
         }
 
-        var name = SHA256.HashData([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)])[..AccountBytes];
+        var name = Fingerprint.OfBytes([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)])[..AccountBytes];
         return new Requester(name, [.. grant.OwnerBytes.Span[..AccountBytes], .. name]);
     }
 }
