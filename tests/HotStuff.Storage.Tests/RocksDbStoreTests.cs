@@ -168,6 +168,22 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Assert.Empty(Store.Uncommitted());
     }
 
+    [Theory]
+    [InlineData("commands")]
+    [InlineData("flush")]
+    [InlineData("close")]
+    public void A_commit_is_in_the_files_if_it_has_commands_and_after_a_flush_or_a_close(string reason)
+    {
+        Store.Commit(After(Genesis, 1, size: reason == "commands" ? 10 : 0));
+        if (reason == "flush")
+            Store.Flush();
+        if (reason == "close")
+            Close();
+
+        using var copy = ReplicaStores.Open(CopyData("copy"), durability, Chain, Limits);
+        Assert.Equal(new Height(1), copy.CommittedHeight);
+    }
+
     [Fact]
     public void Any_record_comes_back_from_disk() => Records.Sample(
         record =>

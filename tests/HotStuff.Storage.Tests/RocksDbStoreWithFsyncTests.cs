@@ -61,6 +61,36 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
+    public void Votes_and_commits_of_empty_blocks_write_only_the_vote_log_and_survive_a_crash()
+    {
+        var beginning = LengthWhenOpened();
+        var blocks = After(Genesis, 10, size: 0);
+        foreach (var block in blocks)
+        {
+            Store.Persist(RecordOf(block), block);
+            Store.Commit([block]);
+        }
+
+        Assert.Equal(beginning, new FileInfo(LogFile()).Length);
+        using var crashed = ReplicaStores.Open(CopyData("copy"), Durability.Fsync, Chain, Limits);
+        Assert.Equal(RecordOf(blocks[^1]), crashed.LoadRecord());
+        Assert.Equal(blocks[^2].Height, crashed.CommittedHeight);
+        Assert.Equal(blocks[^1].Id, Assert.Single(crashed.Uncommitted()).Id);
+    }
+
+    [Fact]
+    public void The_loss_of_the_last_vote_is_noticed_although_only_the_vote_log_had_it()
+    {
+        Store.Persist(RecordOf(Child(Genesis, 1)));
+        Store.Persist(RecordOf(Child(Genesis, 2)));
+        var copy = CopyData("damaged");
+
+        FlipByte(Path.Combine(copy, Batches), at: (2 * 4096) + 100);
+
+        AssertRefused("was flushed to its log", copy);
+    }
+
+    [Fact]
     public void A_store_of_format_1_is_opened_and_stays_in_format_1()
     {
         Formats = Formats.Unsigned;
@@ -220,6 +250,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
             Store.Persist(RecordOf(Child(Genesis, view)));
+        Store.Flush();
         var copy = CopyData("damaged");
         File.Delete(Path.Combine(copy, "log.flushed"));
         FlipByte(Path.Combine(copy, Batches), at: (2 * 4096) + 100);

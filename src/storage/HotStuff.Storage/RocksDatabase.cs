@@ -9,11 +9,9 @@ namespace HotStuff.Storage;
 /// </summary>
 internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDisposable
 {
-    private static readonly WriteOptions WithFlush = new WriteOptions().SetSync(true);
-    private static readonly WriteOptions WithoutFlush = new WriteOptions().SetSync(false);
-
     private readonly ReaderWriterLockSlim _open = new();
     private readonly RocksDb _database = database;
+    private readonly MergedWrites _merged = new(database);
     private FlushedLog? _flushed;
     private VoteLog? _voteLog;
     private bool _closed;
@@ -95,6 +93,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     public byte[]? Get(ReadOnlySpan<byte> key, ColumnFamilyHandle family)
     {
         using var call = Enter();
+        ApplyMerged();
         try
         {
             return _database.Get(key, family);
@@ -112,19 +111,22 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         return new WriteBatch();
     }
 
-    /// <summary>Writes atomically. An fsync also covers all earlier writes.</summary>
-    public void Write(WriteBatch batch, bool flush)
+    /// <summary>Writes atomically. Reads see the write at once.</summary>
+    public void Write(WriteBatch batch, Survives survives)
     {
         using var call = Enter();
         try
         {
-            var before = _flushed is null ? 0 : _database.GetLatestSequenceNumber();
-            var last = before + (ulong)batch.Count();
-            _database.Write(batch, flush && _voteLog is null ? WithFlush : WithoutFlush);
-            _voteLog?.Add(before + 1, last, ContentOf(batch));
-            if (!flush)
+            var last = _merged.Add(batch);
+            _voteLog?.Add(last + 1 - (ulong)batch.Count(), last, MergedWrites.ContentOf(batch));
+            if (survives == Survives.Crash)
+                _merged.Apply();
+            if (survives != Survives.PowerLoss)
                 return;
-            _voteLog?.Flush();
+            if (_voteLog is null)
+                FlushLog();
+            else
+                _voteLog.Flush();
             _flushed?.Note(last);
         }
         catch (Exception e) when (e is RocksDbSharpException or IOException)
@@ -133,13 +135,16 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
-    /// <summary>Fsyncs all earlier writes. Other writes may run meanwhile.</summary>
-    public void Flush()
+    /// <summary>Makes all earlier writes survive a crash or a power loss. Other writes may run meanwhile.</summary>
+    public void Flush(Survives survives)
     {
         using var call = Enter();
         try
         {
-            FlushLog();
+            if (survives == Survives.PowerLoss)
+                FlushLog();
+            else
+                _merged.Apply();
         }
         catch (RocksDbSharpException e)
         {
@@ -181,7 +186,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     /// <summary>Deletes files entirely below <paramref name="end"/>. Fsyncs first, so no index refers to them after power loss.</summary>
     public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
     {
-        Flush();
+        Flush(Survives.PowerLoss);
         using var call = Enter();
         try
         {
@@ -200,7 +205,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         try
         {
             if (!_closed)
-                _database.Dispose();
+                Close();
             _flushed?.Dispose();
             _voteLog?.Dispose();
             _closed = true;
@@ -241,17 +246,42 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
-    private static unsafe ReadOnlySpan<byte> ContentOf(WriteBatch batch)
+    private void Close()
     {
-        var content = Native.Instance.rocksdb_writebatch_data(batch.Handle, out var length);
-        return new ReadOnlySpan<byte>((void*)content, (int)length);
+        try
+        {
+            _merged.Apply();
+        }
+        catch (RocksDbSharpException)
+        {
+            // The next start takes the votes from the vote log, as after a crash.
+        }
+
+        _database.Dispose();
     }
 
-    private void FlushLog() => Native.Instance.rocksdb_flush_wal(_database.Handle, 1);
+    private void ApplyMerged()
+    {
+        try
+        {
+            _merged.Apply();
+        }
+        catch (RocksDbSharpException e)
+        {
+            throw StoreErrors.Unwritable(Path, e);
+        }
+    }
+
+    private void FlushLog()
+    {
+        _merged.Apply();
+        Native.Instance.rocksdb_flush_wal(_database.Handle, 1);
+    }
 
     private T Iterate<T>(ColumnFamilyHandle family, Func<Iterator, T> read)
     {
         using var call = Enter();
+        ApplyMerged();
         try
         {
             using var iterator = _database.NewIterator(family);

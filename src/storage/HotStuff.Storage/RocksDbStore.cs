@@ -14,7 +14,7 @@ public sealed class RocksDbStore : IReplicaStore
 {
     private readonly RocksDatabase _database;
     private readonly ChainId _chain;
-    private readonly bool _flushes;
+    private readonly Survives _recordSurvives;
     private readonly Lock _writing = new();
     private readonly StoredRecord _record;
     private readonly SnapshotFiles _snapshots;
@@ -28,7 +28,7 @@ public sealed class RocksDbStore : IReplicaStore
     {
         _database = database;
         _chain = chain;
-        _flushes = flushes;
+        _recordSurvives = flushes ? Survives.PowerLoss : Survives.Crash;
         _isRecordTrusted = database.WasStoppedCleanly;
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
@@ -106,17 +106,13 @@ public sealed class RocksDbStore : IReplicaStore
         {
             using var batch = _database.NewBatch();
             _record.Put(batch, encoded);
-            _blocks.Write(batch, blocks, _flushes);
+            _blocks.Write(batch, blocks, _recordSurvives);
             _record.Advance();
         }
     }
 
     /// <inheritdoc/>
-    public void Flush()
-    {
-        if (_flushes)
-            _database.Flush();
-    }
+    public void Flush() => _database.Flush(_recordSurvives);
 
     /// <inheritdoc/>
     public void TrustRecord(bool isLatest)
@@ -163,7 +159,7 @@ public sealed class RocksDbStore : IReplicaStore
     public void Restart(Block root)
     {
         lock (_writing)
-            _blocks.Restart(root, _flushes);
+            _blocks.Restart(root, _recordSurvives);
     }
 
     /// <inheritdoc/>
@@ -174,7 +170,7 @@ public sealed class RocksDbStore : IReplicaStore
             using var batch = _database.NewBatch();
             batch.Put(RocksKeys.OfHandover(_handovers.Count), HandoverCodec.Encode(handover), _database.Record);
             StoreIdentity.PutFormat(batch, _database);
-            _database.Write(batch, flush: false);
+            _database.Write(batch, Survives.Crash);
             _handovers = _handovers.Add(handover);
         }
     }
@@ -188,7 +184,7 @@ public sealed class RocksDbStore : IReplicaStore
             if (_evidence.Add(evidence) is not { } number)
                 return false;
             batch.Put(RocksKeys.Of(number), EvidenceCodec.Encode(_chain, evidence), _database.Evidence);
-            _database.Write(batch, flush: false);
+            _database.Write(batch, Survives.Crash);
             return true;
         }
     }

@@ -58,7 +58,7 @@ internal static class StoreIdentity
 
         using var batch = database.NewBatch();
         batch.Put(ReplicaKey, Number(replica.Index), database.Meta);
-        database.Write(batch, flush: true);
+        database.Write(batch, Survives.PowerLoss);
     }
 
     private static void Create(RocksDatabase database, ChainId chain)
@@ -67,7 +67,7 @@ internal static class StoreIdentity
         using var batch = database.NewBatch();
         PutFormat(batch, database);
         batch.Put(ChainKey, chain.Hash.ToArray(), database.Meta);
-        database.Write(batch, flush: true);
+        database.Write(batch, Survives.PowerLoss);
     }
 
     private static byte[] Number(int number)
@@ -110,7 +110,7 @@ internal static class CleanStop
             return;
         using var batch = database.NewBatch();
         batch.Put(Key, mark, database.Meta);
-        database.Write(batch, flush: true);
+        database.Write(batch, Survives.PowerLoss);
     }
 
     /// <summary>Durably removes the marker, ahead of other writes. Returns whether it matches the one computed before opening.</summary>
@@ -120,7 +120,7 @@ internal static class CleanStop
             return false;
         using var batch = database.NewBatch();
         batch.Delete(Key, database.Meta);
-        database.Write(batch, flush: true);
+        database.Write(batch, Survives.PowerLoss);
         return mark.AsSpan().SequenceEqual(found);
     }
 }

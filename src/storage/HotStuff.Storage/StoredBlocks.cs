@@ -80,11 +80,11 @@ internal sealed class StoredBlocks
         if (added.Count == 0)
             return;
         using var batch = _database.NewBatch();
-        Add(batch, added, flush: false);
+        Add(batch, added, Survives.Crash);
     }
 
     /// <summary>Adds the new blocks to a write batch and writes it.</summary>
-    public void Write(WriteBatch batch, ReadOnlySpan<Block> blocks, bool flush)
+    public void Write(WriteBatch batch, ReadOnlySpan<Block> blocks, Survives survives)
     {
         var added = new List<Block>();
         foreach (var block in blocks)
@@ -93,7 +93,7 @@ internal sealed class StoredBlocks
                 added.Add(block);
         }
 
-        Add(batch, added, flush);
+        Add(batch, added, survives);
     }
 
     public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
@@ -111,7 +111,9 @@ internal sealed class StoredBlocks
         foreach (var loser in losers)
             _table.Delete(batch, loser.Height, loser.Id);
 
-        Add(batch, [.. blocks.Where(IsNew)], flush: false);
+        // No response depends on the commit of an empty block, and the next commit implies it. An opening block also begins an epoch.
+        var mayWait = blocks.All(block => block is { IsEmpty: true, IsOpening: false });
+        Add(batch, [.. blocks.Where(IsNew)], mayWait ? Survives.CleanStop : Survives.Crash);
         foreach (var loser in losers)
             _recent.Remove(loser.Id);
         _uncommitted.Forget(blocks);
@@ -129,13 +131,13 @@ internal sealed class StoredBlocks
         Forget(batch, OldestHeight, next);
         // Publish first, so readers do not mistake pruning for corruption.
         Interlocked.Exchange(ref _oldestHeight, next.Number);
-        _database.Write(batch, flush: false);
+        _database.Write(batch, Survives.Crash);
         return true;
     }
 
     public void DropFilesBelow(Height height) => _table.DropFilesBelow(height);
 
-    public void Restart(Block root, bool flush)
+    public void Restart(Block root, Survives survives)
     {
         StoreErrors.ThrowUnlessAbove(root, CommittedHeight);
         using var batch = _database.NewBatch();
@@ -143,7 +145,7 @@ internal sealed class StoredBlocks
         _table.Commit(batch, root);
         _uncommitted.TakeUpTo(root.Height);
         Interlocked.Exchange(ref _oldestHeight, root.Height.Number);
-        Add(batch, [root], flush);
+        Add(batch, [root], survives);
         _uncommitted.Forget([root]);
         _tip = root.Id;
         Interlocked.Exchange(ref _committedHeight, root.Height.Number);
@@ -153,11 +155,11 @@ internal sealed class StoredBlocks
     // Unknown blocks up to the committed height can never commit.
     private bool IsNew(Block block) => block.Height > CommittedHeight && !_uncommitted.Contains(block.Height, block.Id);
 
-    private void Add(WriteBatch batch, List<Block> added, bool flush)
+    private void Add(WriteBatch batch, List<Block> added, Survives survives)
     {
         foreach (var block in added)
-            _table.Put(batch, block, flush);
-        _database.Write(batch, flush);
+            _table.Put(batch, block, isFlushed: survives == Survives.PowerLoss);
+        _database.Write(batch, survives);
         foreach (var block in added)
         {
             _uncommitted.Add(block.Height, block.Id);
@@ -265,6 +267,9 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
 /// <summary>Cache of recently written blocks, saving reads and decoding. Thread-safe.</summary>
 internal sealed class BlockCache(long maxBytes)
 {
+    // Small blocks take several times their size in objects, and each of those makes a full garbage collection longer.
+    public const int MaxBlocks = 512;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<BlockId, Block> _blocks = [];
     private readonly Queue<Block> _order = [];
@@ -284,7 +289,7 @@ internal sealed class BlockCache(long maxBytes)
                 return;
             _order.Enqueue(block);
             _bytes += block.Size;
-            while (_bytes > maxBytes)
+            while (_bytes > maxBytes || _order.Count > MaxBlocks)
             {
                 var oldest = _order.Dequeue();
                 _bytes -= oldest.Size;

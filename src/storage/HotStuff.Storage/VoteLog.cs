@@ -109,7 +109,7 @@ internal sealed class VoteLog : IDisposable
         return new VoteLog(file, salt, flushDatabase);
     }
 
-    /// <summary>Buffers an applied write batch until the next <see cref="Flush"/>.</summary>
+    /// <summary>Buffers a write batch until the next <see cref="Flush"/>.</summary>
     public void Add(ulong first, ulong last, ReadOnlySpan<byte> batch)
     {
         if (_length == 0 && !_isTooLarge)
