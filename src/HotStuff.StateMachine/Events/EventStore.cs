@@ -9,6 +9,9 @@ namespace HotStuff.StateMachine;
 /// </summary>
 public sealed class EventStore : StoredStateMachine
 {
+    /// <summary>Creates an empty store.</summary>
+    public EventStore() => ((IStoredMachine)this).Store.IsWrittenOnce = Space.IsWrittenOnce;
+
     /// <inheritdoc/>
     public override string StateMachineName => Consensus.MachineNames.Events;
 

@@ -30,6 +30,10 @@ internal sealed class Space(CommandStore state, string space)
     /// <summary>The upload that the request has used up or found abandoned. It stays removed if the request is refused.</summary>
     public string? DiscardedUpload { get; set; }
 
+    /// <summary>Events and their index entries have numbers that only rise, even after deletions.</summary>
+    public static bool IsWrittenOnce(ReadOnlySpan<byte> key) =>
+        KeyValueFields.TryRead(ref key, out _) && (EntryKind)key[0] is EntryKind.Event or EntryKind.Tag or EntryKind.Offset or EntryKind.Id;
+
     /// <summary>The response to such a retry, which is that of the first attempt.</summary>
     public EventStatus Repeat()
     {

@@ -98,9 +98,10 @@ internal sealed class StorageLedger
         return HasRoom(charge, total <= 0 ? Allowance.Reserve : allowance);
     }
 
-    public bool TryPut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance)
+    public bool TryPut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance, bool isKnownAbsent)
     {
-        var growth = SizeOf(key, value.Length) - Load(key);
+        _shares.Clear();
+        var growth = SizeOf(key, value.Length) - (isKnownAbsent ? 0 : Load(key));
         if (!HasRoom(growth, allowance))
             return false;
         if (growth > 0)

@@ -66,6 +66,9 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
     /// <summary>Whether charged writes read their entries first. Any thread may use it, as a hint.</summary>
     public bool ReadsBeforeWrites => _ledger is not null;
 
+    /// <summary>Tells the keys that the state machine never overwrites. The ledger need not read those before a write.</summary>
+    public Func<ReadOnlySpan<byte>, bool>? IsWrittenOnce { get; set; }
+
     /// <summary>Replaces <see cref="InMemory"/> in a restore. If the enumeration throws, the current entries must stay intact.</summary>
     public Func<IEnumerable<SnapshotEntry>, IEntries>? Load { get; set; }
 
@@ -97,7 +100,7 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
     {
         _digest = null;
         if (Ledger is { } ledger)
-            return ledger.TryPut(key, value, allowance);
+            return ledger.TryPut(key, value, allowance, isKnownAbsent: IsWrittenOnce?.Invoke(key) == true);
         Stored.Put(key, value);
         return true;
     }
