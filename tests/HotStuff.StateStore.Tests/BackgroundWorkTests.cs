@@ -34,7 +34,7 @@ public sealed class BackgroundWorkTests
         {
             var progress = new byte[length];
             new Random(length).NextBytes(progress);
-            using (var batch = database.Begin(progress))
+            using (var batch = database.Begin([progress.AsMemory(0, length / 5), progress.AsMemory(length / 5)]))
                 batch.Commit();
 
             Assert.Equal(progress, database.ReadProgress());

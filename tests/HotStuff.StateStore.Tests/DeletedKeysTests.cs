@@ -172,7 +172,7 @@ public sealed class DeletedKeysTests : IDisposable
 
     private static void Write(IFrozenChanges changes, IEntryDatabase database)
     {
-        using var batch = database.Begin("progress"u8);
+        using var batch = database.Begin(["progress"u8.ToArray()]);
         changes.WriteTo(batch);
     }
 

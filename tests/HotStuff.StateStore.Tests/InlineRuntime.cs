@@ -3,6 +3,10 @@ namespace HotStuff.StateStore.Tests;
 /// <summary>Runs each background job at once on the caller's thread, so that a seeded test can be replayed.</summary>
 internal sealed class InlineRuntime : HostRuntime
 {
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    public override TimeProvider Time => Clock;
+
     public override IWorker CreateWorker(string name, Action<Exception> failed) => new InlineWorker(failed);
 
     private sealed class InlineWorker(Action<Exception> failed) : IWorker

@@ -38,7 +38,10 @@ public sealed class PageTests
                 }
 
                 batch.Commit();
-                index = IndexOf(database, (index, changed));
+                // As if two write batches had made the changes, so that their ranges overlap.
+                var ranges = changed.GroupBy(_ => random.Next(2)).SelectMany(keys => keys.Chunk(1 + (seed % 3)))
+                    .Select(keys => new ChangedRange(keys[0], keys[^1]));
+                index = IndexOf(database, (index, ranges.OrderBy(range => range.First, Order)));
                 Assert.True(Describe(ByDefinition([.. model])) == Describe(index), $"seed {seed}, step {step}");
                 Assert.Equal(Describe(index), Describe(IndexOf(database, earlier: null)));
                 largest = Math.Max(largest, index.Count);
@@ -86,7 +89,24 @@ public sealed class PageTests
         Assert.InRange(reads, 2, 4 * 40);
     }
 
-    private static List<Page> IndexOf(IEntryDatabase database, (IEnumerable<Page>, IEnumerable<byte[]>)? earlier)
+    [Fact]
+    public void Checkpoints_of_a_growing_state_do_not_get_slower_although_more_keys_change_than_there_are_pages()
+    {
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
+        replica.Start(isOnDisk: true);
+        foreach (var keys in Enumerable.Range(0, 4_000).Chunk(1_000))
+        {
+            var reads = 0;
+            replica.Disk.Reads = name => reads += name == "live" ? 0 : 1;
+            replica.Commit(keys.Select(key => KeyValueCommand.Put([(byte)(key >> 8), (byte)key], new byte[100])));
+
+            replica.Checkpoint();
+
+            Assert.InRange(reads, 1_000, 1_100);
+        }
+    }
+
+    private static List<Page> IndexOf(IEntryDatabase database, (IEnumerable<Page>, IEnumerable<ChangedRange>)? earlier)
     {
         var written = new ArrayBufferWriter<byte>();
         using var snapshot = new PageIndexSnapshot(database, earlier);

@@ -12,7 +12,7 @@ public sealed class RocksDiskTests : IDisposable
         var disk = new RocksDisk(Path.Combine(_directory.Path, "Jürgen 状態"), cacheBytes: 1 << 20);
         using (var live = disk.Open("live"))
         {
-            using var batch = live.Begin("progress"u8);
+            using var batch = live.Begin(["progress"u8.ToArray()]);
             batch.Commit();
             live.Link("copy");
         }

@@ -26,6 +26,8 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
 
     public Func<IStateMachine, ReplicatedState>? NewState { get; init; }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public bool HasPeers { get; init; } = true;
 
     public long BatchCommands { get; init; } = 200;
@@ -51,7 +53,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         State = NewState?.Invoke(machine) ?? new ReplicatedState(machine, limits);
         _stored = new StoredState(new(State, Chains.Chain, Store, Disk, isOnDisk)
         {
-            Runtime = new InlineRuntime(),
+            Runtime = new InlineRuntime { Clock = Time },
             BatchCommands = BatchCommands,
             HasPeers = HasPeers,
         });

@@ -51,19 +51,6 @@ public sealed class StoredStateTests : IDisposable
     }
 
     [Fact]
-    public void Many_reads_trigger_a_write_batch_because_a_start_would_repeat_them_without_a_cache()
-    {
-        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged) { BatchCommands = long.MaxValue };
-        replica.Start(isOnDisk: true);
-        replica.Commit(Enumerable.Repeat(KeyValueCommand.Get("absent"u8), 4_000));
-        replica.Commit();
-
-        replica.Start(isOnDisk: true);
-
-        Assert.Equal(1, replica.Replayed);
-    }
-
-    [Fact]
     public void A_state_in_memory_with_full_snapshots_writes_no_database()
     {
         using var replica = new StateReplica(Rocks(), StateReplica.Paged with { PagedCheckpoints = false });

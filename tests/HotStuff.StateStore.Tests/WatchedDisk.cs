@@ -44,6 +44,8 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
         public double Backlog => database.Backlog;
 
+        public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => database.BytesBetween(first, last);
+
         public int Read(ReadOnlySpan<byte> key, ref byte[] buffer)
         {
             disk.Reads(ownName);
@@ -57,7 +59,7 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
         public IEntryCursor OpenPass(CancellationToken cancellation) =>
             new Cursor(database.OpenPass(cancellation), () => disk.Reads(ownName));
 
-        public IEntryBatch Begin(ReadOnlySpan<byte> progress) => new Batch(disk, database.Begin(progress));
+        public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress) => new Batch(disk, database.Begin(progress));
 
         public void Link(string name) => disk.Change(() => database.Link(name));
 

@@ -60,12 +60,19 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     public bool Has(SnapshotManifest manifest) => disk.Has(NameOf(manifest));
 
     /// <summary>Enumerating throws <see cref="InvalidDataException"/> if the snapshot is damaged or gone.</summary>
-    public IEnumerable<Page> PagesOf(SnapshotManifest manifest)
+    /// <param name="manifest">The snapshot.</param>
+    /// <param name="indexBytes">The length of its index, if known. Finding it out takes a temporary copy of the client table.</param>
+    public IEnumerable<Page> PagesOf(SnapshotManifest manifest, long? indexBytes = null)
     {
-        using var whole = Open(0);
-        using var index = Open(ReplicatedState.FindMachine(whole, chain, limitsIn));
+        using var index = Open((manifest.Size - indexBytes) ?? FindIndex());
         foreach (var page in Page.ReadAll(index))
             yield return page;
+
+        long FindIndex()
+        {
+            using var whole = Open(0);
+            return ReplicatedState.FindMachine(whole, chain, limitsIn);
+        }
 
         Stream Open(long start) => snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not stored.");
     }

@@ -9,7 +9,10 @@ internal interface IStoredEntries : IEntries
     /// <summary>Memory used by the changes since the last <see cref="Freeze"/>.</summary>
     long ChangedBytes { get; }
 
-    /// <summary>Keys that were read from the database since the last <see cref="Freeze"/>.</summary>
+    /// <summary>
+    /// Values and seeks that the database has served since the last <see cref="Freeze"/>. Absent keys do not count, because its filters
+    /// answer for them.
+    /// </summary>
     long Reads { get; }
 
     /// <summary>Returns the changes since the last call, for the writer.</summary>
@@ -22,9 +25,6 @@ internal interface IStoredEntries : IEntries
 /// <summary>The changes of one write batch. Used on the writer's thread.</summary>
 internal interface IFrozenChanges
 {
-    /// <summary>About how many keys have changed.</summary>
-    int Count { get; }
-
     /// <summary>Adds the changes to a write batch, and commits it.</summary>
     void WriteTo(IEntryBatch batch);
 }

@@ -7,13 +7,16 @@ namespace HotStuff.StateStore;
 /// <param name="failed">Receives the exception of a failed read.</param>
 internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> failed) : IStoredEntries
 {
+    private const int ManyMisses = 256;
+
     // Overlays handed to the writer, oldest first.
     private readonly List<Overlay> _frozen = [];
 
     // Ranges in which the database has only tombstones, apart from keys that are also in an overlay.
     private readonly EmptyRanges _deleted = new();
+    private readonly RecentReads _recent = new(database);
     private Overlay _open = new();
-    private byte[] _value = [];
+    private long _seeks;
     private ExceptionDispatchInfo? _failure;
 
     public IEntryDatabase Database => database;
@@ -22,7 +25,10 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public long ChangedBytes => _open.Changes.Bytes;
 
-    public long Reads { get; private set; }
+    public long Reads => _recent.Loaded + _seeks;
+
+    /// <summary>Whether all recent reads of the database were of absent keys, as when commands only insert.</summary>
+    public bool FindsNothing => _recent.MissesInARow >= ManyMisses;
 
     /// <summary>An upper bound of the entries' size.</summary>
     public long Bytes => ChangedBytes + _frozen.Sum(overlay => overlay.Changes.Bytes) + database.Bytes;
@@ -38,12 +44,9 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
             return !change.IsRemoval;
         }
 
-        Reads++;
         try
         {
-            var length = database.Read(key, ref _value);
-            value = _value.AsSpan(0, Math.Max(length, 0));
-            return length >= 0;
+            return _recent.TryGet(key, out value);
         }
         catch (Exception exception)
         {
@@ -70,7 +73,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     {
         _frozen.Add(_open);
         _open = new Overlay();
-        Reads = 0;
+        (_recent.Loaded, _seeks) = (0, 0);
         return _frozen[^1];
     }
 
@@ -79,6 +82,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         while (_frozen is [{ IsWritten: true } written, ..])
         {
             _deleted.Exclude(written.Changes);
+            _recent.Clear();
             _frozen.RemoveAt(0);
         }
     }
@@ -116,7 +120,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
         private void Move(Step step, ReadOnlySpan<byte> key, byte[]? bound)
         {
-            owner.Reads += step == Step.Next ? 0 : 1;
+            owner._seeks += step == Step.Next ? 0 : 1;
             try
             {
                 if (step == Step.Seek)
@@ -142,8 +146,6 @@ internal sealed class Overlay : IFrozenChanges
     private volatile bool _isWritten;
 
     public EntryTable Changes { get; } = new();
-
-    public int Count => Changes.Count;
 
     public bool IsWritten => _isWritten;
 

@@ -21,6 +21,9 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store, Hos
     private readonly long[] _read = new long[Remembered];
     private volatile IEntryDatabase? _database;
 
+    /// <summary>Set it while commands look up absent keys. Filters answer for those, so prefetching would double their cost.</summary>
+    public bool IsPaused { get; set; }
+
     /// <summary>Switches to another database, and waits until no thread reads the old one.</summary>
     public void Use(IEntryDatabase? database)
     {
@@ -32,7 +35,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store, Hos
     /// <summary>Prefetches for a block that is being voted on. Its commands are divided among the threads.</summary>
     public void Add(Block block)
     {
-        if (_database is null || Array.Exists(_workers, worker => worker.Count >= MaxBlocks))
+        if (IsPaused || _database is null || Array.Exists(_workers, worker => worker.Count >= MaxBlocks))
             return;
         _read[block.Height.Number % Remembered] = block.Height.Number;
         var threads = Math.Min(Threads, (block.CommandCount + CommandsPerThread - 1) / CommandsPerThread);
@@ -45,7 +48,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store, Hos
     {
         // Skips the next block, whose keys the executor is about to read itself.
         var last = Math.Min(store.CommittedHeight.Number, executed.Number + (Threads * MaxBlocks));
-        for (var number = executed.Number + 2; number <= last && _database is not null; number++)
+        for (var number = executed.Number + 2; number <= last && !IsPaused && _database is not null; number++)
         {
             var (height, worker) = (new Height(number), _workers[number % Threads]);
             if (_read[number % Remembered] == number || worker.Count >= MaxBlocks)

@@ -17,7 +17,7 @@ internal sealed class SavedFeed(IStateDisk disk, KeyValueChanges feed)
         feed.Save(record);
         disk.Delete(Name);
         using var database = disk.Open(Name);
-        using var batch = database.Begin(record.WrittenSpan);
+        using var batch = database.Begin([record.WrittenMemory]);
         batch.Commit();
     }
 

@@ -24,8 +24,9 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private const int MaxReads = 4_000;
     private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(1);
 
-    // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it cost as much as one read.
-    private const int ProgressBytesOfRead = 4096;
+    // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it add one ReadingTime, so that
+    // the load on the disk does not rise as the table fills.
+    private const int ProgressBytesPerReadingTime = 1024 * 1024;
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 
@@ -36,7 +37,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private readonly long _batchCommands = setup.BatchCommands ?? (setup.IsOnDisk ? 250_000 : 1_000_000);
     private readonly TimeProvider _time = setup.Runtime.Time;
     private readonly IWorker _thread = setup.Runtime.CreateWorker("state writer", failed);
-    private readonly ArrayBufferWriter<byte> _progress = new();
+    private readonly ArrayBufferWriter<byte> _part = new();
     private long _work;
     private volatile bool _hasFailed;
     private volatile bool _isEnding;
@@ -52,8 +53,8 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         entries.DropWritten();
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
-        var hasRead = entries.Reads >= MaxReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
-            && _time.GetElapsedTime(_written) >= ReadingTime;
+        var hasRead = entries.Reads >= MaxReads && _thread.Count == 0
+            && _time.GetElapsedTime(_written) >= ReadingTime * (1 + (_progressBytes / ProgressBytesPerReadingTime));
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
     }
@@ -75,8 +76,8 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
                 if (_hasFailed || _isEnding)
                     return;
                 _hasFailed = true;
-                Prepare(progress, entries.Database);
-                Write(changes, entries.Database, height, isPaged);
+                Prepare(entries.Database);
+                Write(progress, changes, entries.Database, height, isPaged);
                 link?.Invoke(entries.Database);
                 _hasFailed = false;
                 written.SetResult();
@@ -122,12 +123,23 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         _thread.Dispose();
     }
 
-    private void Prepare(IStateSnapshot progress, IEntryDatabase database)
+    // A buffer for the whole client table would cause full garbage collections as it grows, on all replicas at the same checkpoint.
+    private IEnumerable<ReadOnlyMemory<byte>> PartsOf(IStateSnapshot progress)
     {
-        _progress.ResetWrittenCount();
-        while (progress.WriteNext(_progress, int.MaxValue))
-            continue;
-        _progressBytes = _progress.WrittenCount;
+        const int PartBytes = 32 * 1024;
+        var bytes = 0;
+        for (var hasMore = true; hasMore; bytes += _part.WrittenCount)
+        {
+            _part.ResetWrittenCount();
+            hasMore = progress.WriteNext(_part, PartBytes);
+            yield return _part.WrittenMemory;
+        }
+
+        _progressBytes = bytes;
+    }
+
+    private void Prepare(IEntryDatabase database)
+    {
         while (database.Backlog >= 1 && !_isEnding)
             _thread.Sleep(MaxPause);
         // Commits are not fsynced. After a power loss the stored blocks could end below the state's height, which would make the state
@@ -135,14 +147,13 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         setup.Store.Flush();
     }
 
-    private void Write(IFrozenChanges changes, IEntryDatabase database, Height height, bool isPaged)
+    private void Write(IStateSnapshot progress, IFrozenChanges changes, IEntryDatabase database, Height height, bool isPaged)
     {
         setup.Passes(StatePoint.BeforeBatch);
-        var listsKeys = isPaged && ChangedKeys.AreWorthListing(changes.Count, database);
-        if (!listsKeys)
+        if (!isPaged)
             changedKeys.Reset(height);
-        using (var batch = database.Begin(_progress.WrittenSpan))
-            changes.WriteTo(listsKeys ? changedKeys.Record(height, batch) : batch);
+        using (var batch = database.Begin(PartsOf(progress)))
+            changes.WriteTo(isPaged ? changedKeys.Record(height, batch, database) : batch);
         setup.Passes(StatePoint.AfterBatch);
     }
 }

@@ -51,6 +51,9 @@ internal sealed class StoredState : IStateBackend
     // The last block that was executed to its end. If the state has a later one, a command has thrown.
     private Block? _completed;
 
+    // The length of the last page index written. Used on the checkpoint thread.
+    private (BlockId Block, long Bytes)? _lastIndex;
+
     public StoredState(Setup setup)
     {
         _setup = setup;
@@ -140,6 +143,7 @@ internal sealed class StoredState : IStateBackend
         _completed = block;
         if (!block.IsEmpty)
             _pace.NoteCommands();
+        _readAhead?.IsPaused = _live is OverlayEntries { FindsNothing: true };
         _readAhead?.Follow(block.Height);
         if (IsPaged)
             AddDatabase();
@@ -164,6 +168,7 @@ internal sealed class StoredState : IStateBackend
         var (last, isPaged) = (_setup.State.Last!, IsPaged);
         var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
         var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
+        PageIndexSnapshot? index = null;
         Checkpoints.Reserve(name);
         var linked = _writer.Write(_live!, database =>
         {
@@ -182,13 +187,15 @@ internal sealed class StoredState : IStateBackend
         }
 
         IStateSnapshot Begin(IEntryDatabase copy) => isPaged
-            ? new PageIndexSnapshot(new CopiedEntries(copy, _pace, ending.Token), FindEarlier(last.Height))
+            ? index = new PageIndexSnapshot(new CopiedEntries(copy, _pace, ending.Token), FindEarlier(last.Height))
             : new EntrySnapshot(new CopiedEntries(copy, _pace, ending.Token), _entries.Format);
 
         void End(bool isComplete)
         {
             _writer.WaitFor(linked);
             ending.Dispose();
+            if (isComplete && index is not null)
+                _lastIndex = (last.Id, index.Length);
             Checkpoints.Release(name, isComplete: isComplete && isPaged);
             Checkpoints.Prune();
         }
@@ -259,6 +266,8 @@ internal sealed class StoredState : IStateBackend
 
         _setup.Runtime.Reached(RarePath.SnapshotRestored);
         _changedKeys.Reset(manifest.Height);
+        // A fetched snapshot may have replaced a different one of the same block.
+        _checkpointThread.Run(() => _lastIndex = null);
         if (_live is not null)
             _ = _writer.Write(_live);
         return true;
@@ -398,14 +407,15 @@ internal sealed class StoredState : IStateBackend
         return copy;
     }
 
-    /// <summary>The newest index below a height, with the keys changed since; null if a full scan is necessary or cheaper.</summary>
-    private (IEnumerable<Page>, IEnumerable<byte[]>)? FindEarlier(Height height)
+    /// <summary>The newest index below a height, with the keys changed since; null if a full scan is necessary.</summary>
+    private (IEnumerable<Page>, IEnumerable<ChangedRange>)? FindEarlier(Height height)
     {
         if (_setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height < height)?.Manifest is not { } earlier)
             return null;
-        var changed = _changedKeys.Between(earlier.Height, height, max: earlier.Size / Page.IndexBytes);
+        var changed = _changedKeys.Between(earlier.Height, height);
         _changedKeys.Forget(earlier.Height);
-        return changed is not null && Checkpoints.IsPaged(earlier) ? (Checkpoints.PagesOf(earlier), changed) : null;
+        var indexBytes = _lastIndex is var (block, bytes) && block == earlier.Block ? bytes : default(long?);
+        return changed is not null && Checkpoints.IsPaged(earlier) ? (Checkpoints.PagesOf(earlier, indexBytes), changed) : null;
     }
 
     private void Fail(Exception exception)

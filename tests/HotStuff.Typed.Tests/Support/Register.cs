@@ -37,7 +37,7 @@ internal sealed class Register : IDisposable
 
     public void WriteBatch()
     {
-        using var batch = _disk?.Database.Begin("progress"u8);
+        using var batch = _disk?.Database.Begin(["progress"u8.ToArray()]);
         _disk?.Freeze().WriteTo(batch!);
         _disk?.DropWritten();
     }

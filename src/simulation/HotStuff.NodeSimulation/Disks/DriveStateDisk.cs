@@ -53,6 +53,8 @@ internal sealed class DriveStateDisk(Drive drive, SimulatedProcess process) : IS
 
         public double Backlog => drive.Backlog;
 
+        public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => inner.BytesBetween(first, last);
+
         public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => Readable().Read(key, ref buffer);
 
         public byte[]? ReadProgress() => Readable().ReadProgress();
@@ -61,7 +63,7 @@ internal sealed class DriveStateDisk(Drive drive, SimulatedProcess process) : IS
 
         public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, inner.OpenPass(cancellation));
 
-        public IEntryBatch Begin(ReadOnlySpan<byte> progress)
+        public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
             ObjectDisposedException.ThrowIf(_isClosed, this);
             disk.Writable();

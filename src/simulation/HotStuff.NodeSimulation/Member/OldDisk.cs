@@ -46,7 +46,7 @@ internal sealed class OldDisk(Drive original) : IServedStore
         if (drive.State.Has(NameOf(manifest)) || !_databases.TryGetValue(NameOf(manifest), out var entries))
             return;
         using var database = drive.State.Open(NameOf(manifest));
-        using var batch = database.Begin(entries.ReadProgress());
+        using var batch = database.Begin([entries.ReadProgress()]);
         using var entry = entries.OpenCursor();
         for (entry.Seek([]); entry.IsValid; entry.Next())
             batch.Put(entry.Key, entry.Value);

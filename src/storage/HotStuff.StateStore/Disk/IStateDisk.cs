@@ -32,6 +32,9 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
     /// <summary>The write batches that await compaction, as a fraction of the maximum that reads can tolerate.</summary>
     double Backlog { get; }
 
+    /// <summary>Estimates the size of the entries between two keys, without reading them.</summary>
+    long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last);
+
     /// <summary>Copies a key's value to the start of the buffer, which grows if needed. Returns its length; negative if absent.</summary>
     int Read(ReadOnlySpan<byte> key, ref byte[] buffer);
 
@@ -42,7 +45,8 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
     IEntryCursor OpenPass(CancellationToken cancellation);
 
     /// <summary>Begins a write batch, which includes the state's progress record unless that is empty.</summary>
-    IEntryBatch Begin(ReadOnlySpan<byte> progress);
+    /// <param name="progress">The parts of the record. Each is valid until the next one is taken.</param>
+    IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress);
 
     /// <summary>Makes a copy under an unused name. The copy shares all data files with this database.</summary>
     void Link(string name);

@@ -27,6 +27,12 @@ internal sealed class MemoryDisk : IStateDisk
 
     public void Delete(string name) => _databases.TryRemove(name, out _);
 
+    private static int CountBelow(ImmutableSortedSet<Entry> entries, ReadOnlySpan<byte> key)
+    {
+        var index = entries.IndexOf(new Entry(key.ToArray(), []));
+        return index >= 0 ? index : ~index;
+    }
+
     private void Add(string name, Contents contents)
     {
         if (!_databases.TryAdd(name, contents))
@@ -47,6 +53,13 @@ internal sealed class MemoryDisk : IStateDisk
 
         public double Backlog => 0;
 
+        public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+        {
+            const int TypicalEntryBytes = 128;
+            var entries = _contents.Entries;
+            return TypicalEntryBytes * (long)(CountBelow(entries, last) - CountBelow(entries, first));
+        }
+
         public int Read(ReadOnlySpan<byte> key, ref byte[] buffer)
         {
             if (!_contents.Entries.TryGetValue(new Entry(key.ToArray(), []), out var entry))
@@ -61,9 +74,10 @@ internal sealed class MemoryDisk : IStateDisk
 
         public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(_contents.Entries, cancellation);
 
-        public IEntryBatch Begin(ReadOnlySpan<byte> progress)
+        public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
-            var kept = progress.IsEmpty ? _contents.Progress : progress.ToArray();
+            byte[] record = [.. progress.SelectMany(part => part.ToArray())];
+            var kept = record.Length == 0 ? _contents.Progress : record;
             return new Batch(_contents.Entries.ToBuilder(), entries => disk._databases[ownName] = _contents = new Contents(entries, kept));
         }
 
@@ -112,26 +126,20 @@ internal sealed class MemoryDisk : IStateDisk
         {
             _limit = limit;
             _lowest = null;
-            MoveTo(CountBelow(key));
+            MoveTo(CountBelow(entries, key));
         }
 
         public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             _limit = null;
             _lowest = lowest;
-            MoveTo(CountBelow(key) - 1);
+            MoveTo(CountBelow(entries, key) - 1);
         }
 
         public void Next() => MoveTo(_lowest is null ? _index + 1 : _index - 1);
 
         public void Dispose()
         {
-        }
-
-        private int CountBelow(ReadOnlySpan<byte> key)
-        {
-            var index = entries.IndexOf(new Entry(key.ToArray(), []));
-            return index >= 0 ? index : ~index;
         }
 
         private void MoveTo(int index)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -46,27 +47,46 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     // A closed handle would crash the process.
     private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
 
+    public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    {
+        var bytes = 0L;
+        fixed (byte* start = Prefixed(first, stackalloc byte[1 + first.Length]), end = Prefixed(last, stackalloc byte[1 + last.Length]))
+        {
+            var range = stackalloc nint[] { (nint)start, 1 + first.Length, (nint)end, 1 + last.Length };
+            Native.Instance.rocksdb_approximate_sizes(
+                Handle, 1, (nint)range, (nint)(range + 1), (nint)(range + 2), (nint)(range + 3), (nint)(&bytes), out var error);
+            Check(error, isRead: true);
+        }
+
+        return bytes;
+    }
+
     public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => ReadRaw(Prefixed(key, stackalloc byte[1 + key.Length]), ref buffer);
 
     public byte[]? ReadProgress()
     {
-        using var progress = new MemoryStream();
+        // Finding the length first saves a growing buffer, whose garbage would be three times as large as the record.
         byte[] piece = [];
-        for (var number = 0; ReadRaw(ProgressKeyOf(number), ref piece) is >= 0 and var length; number++)
+        int pieces = 0, length;
+        while ((length = ReadRaw(ProgressKeyOf(pieces), ref piece)) == ProgressPieceBytes)
+            pieces++;
+        if (length < 0)
+            return null;
+        var progress = new byte[(pieces * ProgressPieceBytes) + length];
+        for (var number = 0; number <= pieces; number++)
         {
-            progress.Write(piece, 0, length);
-            if (length < ProgressPieceBytes)
-                return progress.ToArray();
+            length = ReadRaw(ProgressKeyOf(number), ref piece);
+            piece.AsSpan(0, length).CopyTo(progress.AsSpan(number * ProgressPieceBytes));
         }
 
-        return null;
+        return progress;
     }
 
     public IEntryCursor OpenCursor() => new Cursor(this, isPass: false, CancellationToken.None);
 
     public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, isPass: true, cancellation);
 
-    public IEntryBatch Begin(ReadOnlySpan<byte> progress)
+    public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
     {
         var batch = new Batch(this, Path.Combine(_disk.PathOf(name), "batch.new"));
         try
@@ -281,7 +301,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         private readonly SstFileWriter _file = new(SteadyWrites, owner._tables);
         private readonly byte[] _key = new byte[KeyBytes];
 
-        public void Open(ReadOnlySpan<byte> progress)
+        public void Open(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
             // A crash during ingestion leaves a hard link to a live file at this path. Writing to the link would destroy that file.
             owner._disk.Change(() => File.Delete(path));
@@ -289,8 +309,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             fixed (byte* file = NativePath(path))
                 Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, (IntPtr)file, out error);
             owner.Check(error);
-            for (var start = 0; !progress.IsEmpty && start <= progress.Length; start += ProgressPieceBytes)
-                PutRaw(ProgressKeyOf(start / ProgressPieceBytes), progress[start..Math.Min(start + ProgressPieceBytes, progress.Length)]);
+            PutProgress(progress);
         }
 
         // A range tombstone does not cover the entries of its own file.
@@ -319,6 +338,29 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         }
 
         public void Dispose() => _file.Dispose();
+
+        private void PutProgress(IEnumerable<ReadOnlyMemory<byte>> progress)
+        {
+            using var buffer = MemoryPool<byte>.Shared.Rent(ProgressPieceBytes);
+            var piece = buffer.Memory.Span[..ProgressPieceBytes];
+            var (number, length) = (0, 0);
+            foreach (var part in progress)
+            {
+                var rest = part.Span;
+                for (; length + rest.Length >= piece.Length; length = 0)
+                {
+                    rest[..(piece.Length - length)].CopyTo(piece[length..]);
+                    rest = rest[(piece.Length - length)..];
+                    PutRaw(ProgressKeyOf(number++), piece);
+                }
+
+                rest.CopyTo(piece[length..]);
+                length += rest.Length;
+            }
+
+            if (number > 0 || length > 0)
+                PutRaw(ProgressKeyOf(number), piece[..length]);
+        }
 
         private void PutRaw(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {

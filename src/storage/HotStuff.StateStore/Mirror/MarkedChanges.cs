@@ -29,8 +29,6 @@ internal sealed class MarkedChanges(EntryTable table, Lock gate) : IFrozenChange
     private bool _replacesAll;
     private volatile bool _isRead;
 
-    public int Count => _puts + _deleted.Count;
-
     public long Bytes => _deleted.Bytes;
 
     /// <summary>Whether the writer has read all marked entries.</summary>

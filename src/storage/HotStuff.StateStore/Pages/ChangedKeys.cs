@@ -2,25 +2,28 @@ using System.Buffers;
 
 namespace HotStuff.StateStore;
 
+/// <summary>Keys that may have changed. Both bounds are inclusive.</summary>
+internal sealed record ChangedRange(byte[] First, byte[] Last);
+
 /// <summary>
 /// The keys changed by the latest write batches, in memory. Without them a checkpoint must read all entries. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Keys that lie so close together that a checkpoint reads most pages between them anyway are kept as one range. So queues and bulk
+/// loads take next to no memory.
+/// </remarks>
 internal sealed class ChangedKeys
 {
     /// <summary>Only incremental snapshots call <see cref="Forget"/>. Without this limit, millions of short batches would add up.</summary>
     public const int MaxBatches = 16_384;
 
     private const long MaxBytes = 64 * 1024 * 1024;
-    private const int FewKeys = 10_000;
+    private const int KeysPerRange = 128;
 
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
     private Height _since;
     private long _bytes;
-
-    /// <summary>False for a large write batch with more keys than there are pages, after which a checkpoint reads all entries.</summary>
-    public static bool AreWorthListing(int keys, IEntryDatabase database) =>
-        keys <= FewKeys || keys <= database.Bytes / (Page.MaxBytes / 2);
 
     /// <summary>Forgets the changes up to a height.</summary>
     public void Forget(Height upTo)
@@ -45,36 +48,34 @@ internal sealed class ChangedKeys
     }
 
     /// <summary>Wraps the write batch that ends at a height, to record its keys when it is committed.</summary>
-    public IEntryBatch Record(Height height, IEntryBatch batch) => new RecordedBatch(this, height, batch);
+    public IEntryBatch Record(Height height, IEntryBatch batch, IEntryDatabase target) => new RecordedBatch(this, height, batch, target);
 
-    /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than the given limit.</summary>
-    public IEnumerable<byte[]>? Between(Height earlier, Height later, long max)
+    /// <summary>What may differ between two heights, in the order of the first keys; null if unknown. Ranges may overlap.</summary>
+    public IEnumerable<ChangedRange>? Between(Height earlier, Height later)
     {
         lock (_gate)
-        {
-            var runs = _runs.FindAll(run => run.Height > earlier && run.Height <= later);
-            return earlier >= _since && runs.Sum(run => (long)run.Count) <= max ? Merge(runs) : null;
-        }
+            return earlier >= _since ? Merge(_runs.FindAll(run => run.Height > earlier && run.Height <= later)) : null;
     }
 
-    private static IEnumerable<byte[]> Merge(List<Run> runs)
+    private static IEnumerable<ChangedRange> Merge(List<Run> runs)
     {
-        var next = new PriorityQueue<ReadOnlyMemory<byte>, byte[]>(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
+        var next = new PriorityQueue<ReadOnlyMemory<byte>, ChangedRange>(
+            Comparer<ChangedRange>.Create((a, b) => a.First.AsSpan().SequenceCompareTo(b.First)));
         foreach (var run in runs)
             Enqueue(run.Keys);
-        byte[]? last = null;
-        while (next.TryDequeue(out var rest, out var key))
+        while (next.TryDequeue(out var rest, out var range))
         {
             Enqueue(rest);
-            if (last is null || !key.AsSpan().SequenceEqual(last))
-                yield return last = key;
+            yield return range;
         }
 
         void Enqueue(ReadOnlyMemory<byte> keys)
         {
             var rest = keys.Span;
-            if (KeyValueFields.TryRead(ref rest, out var first))
-                next.Enqueue(keys[^rest.Length..], first.ToArray());
+            if (!KeyValueFields.TryRead(ref rest, out var first) || !KeyValueFields.TryRead(ref rest, out var last))
+                return;
+            var start = first.ToArray();
+            next.Enqueue(keys[^rest.Length..], new ChangedRange(start, last.IsEmpty ? start : last.ToArray()));
         }
     }
 
@@ -82,7 +83,7 @@ internal sealed class ChangedKeys
     {
         lock (_gate)
         {
-            if (run.Count > 0)
+            if (run.Keys.Length > 0)
                 _runs.Add(run);
             _bytes += run.Keys.Length;
             if (_runs.Count > MaxBatches || _bytes > MaxBytes)
@@ -90,11 +91,15 @@ internal sealed class ChangedKeys
         }
     }
 
-    private sealed record Run(Height Height, int Count, byte[] Keys);
+    /// <summary>The first and last key of each range of a write batch. For a single key, the last one is empty.</summary>
+    private sealed record Run(Height Height, byte[] Keys);
 
-    private sealed class RecordedBatch(ChangedKeys owner, Height height, IEntryBatch batch) : IEntryBatch
+    private sealed class RecordedBatch(ChangedKeys owner, Height height, IEntryBatch batch, IEntryDatabase target) : IEntryBatch
     {
         private readonly ArrayBufferWriter<byte> _keys = new();
+
+        // The latest keys, which may yet become one range.
+        private readonly ArrayBufferWriter<byte> _group = new();
         private int _count;
 
         public void Clear()
@@ -118,7 +123,7 @@ internal sealed class ChangedKeys
         public void Commit()
         {
             batch.Commit();
-            owner.Add(new Run(height, _count, _keys.WrittenSpan.ToArray()));
+            owner.Add(new Run(height, [.. _keys.WrittenSpan, .. _group.WrittenSpan]));
         }
 
         public void Dispose() => batch.Dispose();
@@ -126,9 +131,23 @@ internal sealed class ChangedKeys
         private void Note(ReadOnlySpan<byte> key)
         {
             // Beyond the limit, the commit discards all keys.
-            if (_keys.WrittenCount <= MaxBytes)
-                KeyValueFields.Write(_keys, key);
-            _count++;
+            if (_keys.WrittenCount > MaxBytes)
+                return;
+            WriteRange(_group, key, []);
+            if (++_count % KeysPerRange != 0)
+                return;
+            var group = _group.WrittenSpan;
+            if (KeyValueFields.TryRead(ref group, out var first) && target.BytesBetween(first, key) <= KeysPerRange * Page.MaxBytes)
+                WriteRange(_keys, first, key);
+            else
+                _keys.Write(_group.WrittenSpan);
+            _group.ResetWrittenCount();
+        }
+
+        private static void WriteRange(ArrayBufferWriter<byte> ranges, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+        {
+            KeyValueFields.Write(ranges, first);
+            KeyValueFields.Write(ranges, last);
         }
     }
 }

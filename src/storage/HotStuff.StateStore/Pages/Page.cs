@@ -20,9 +20,6 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
     /// <summary>The maximum size of a page with one entry.</summary>
     public const int MaxSingleBytes = IStateStore.MaxKeyBytes + EntryStore.MaxStoredValueBytes + (2 * Varint.MaxSize);
 
-    /// <summary>The approximate size of a page's record in the index.</summary>
-    public const int IndexBytes = 42;
-
     private const int BitsOfByte = 9;
 
     public static int BitsOf(ReadOnlySpan<byte> key) => (BitsOfByte * key.Length) + 1;
@@ -61,6 +58,10 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
 
     /// <summary>Whether the key has the page's prefix.</summary>
     public bool Covers(ReadOnlySpan<byte> key) => CommonBits(key, Start) >= Bits;
+
+    public bool IsAbove(ReadOnlySpan<byte> key) => key.SequenceCompareTo(Start) < 0 && !Covers(key);
+
+    public bool IsBelow(ReadOnlySpan<byte> key) => key.SequenceCompareTo(Start) > 0 && !Covers(key);
 
     public bool Has(ReadOnlySpan<byte> entries) => entries.Length == Length && Digest.Of(entries) == Digest;
 

@@ -12,25 +12,25 @@ internal sealed class PageIndexSnapshot : IStateSnapshot
     private readonly PageCutter _cutter;
     private readonly IEnumerator<bool> _steps;
     private IBufferWriter<byte> _destination = null!;
-    private long _written;
 
-    // Whether the cursor is at the entry after the last one passed to the cutter.
-    private bool _isInPlace;
-
-    /// <summary>Takes the earlier pages, and a sorted superset of the keys changed since. Without them, all entries are read.</summary>
-    public PageIndexSnapshot(IEntrySource entries, (IEnumerable<Page> Pages, IEnumerable<byte[]> Changed)? earlier)
+    /// <summary>Takes the earlier pages, and the ranges changed since, by their first keys. Without them, all entries are read.</summary>
+    public PageIndexSnapshot(IEntrySource entries, (IEnumerable<Page> Pages, IEnumerable<ChangedRange> Changed)? earlier)
     {
         _entries = entries;
         _cursor = entries.OpenCursor();
-        _cutter = new PageCutter(Reread, page => _written += page.Write(_destination));
-        _steps = (earlier is var (pages, changed) ? Update(pages, changed) : ReadAll()).GetEnumerator();
+        _cutter = new PageCutter(Reread, page => Length += page.Write(_destination));
+        _steps = (earlier is var (pages, changed) ? Update(pages, changed) : Read([], before: null)).GetEnumerator();
     }
+
+    /// <summary>The bytes written so far.</summary>
+    public long Length { get; private set; }
 
     /// <exception cref="InvalidDataException">The earlier index has become unreadable.</exception>
     public bool WriteNext(IBufferWriter<byte> destination, int bytes)
     {
-        (_destination, _written) = (destination, 0);
-        while (_written < bytes)
+        _destination = destination;
+        var end = Length + bytes;
+        while (Length < end)
         {
             if (_steps.MoveNext())
                 continue;
@@ -48,62 +48,45 @@ internal sealed class PageIndexSnapshot : IStateSnapshot
     }
 
     // Each step of these enumerations gives the cutter at most one part.
-    private IEnumerable<bool> ReadAll()
+    private IEnumerable<bool> Read(byte[] first, Page? before)
     {
-        MoveTo([]);
-        while (_cursor.IsValid)
-            yield return AddEntry();
+        for (_cursor.Seek(first); _cursor.IsValid && before?.IsAbove(_cursor.Key) != false; _cursor.Next())
+        {
+            _cutter.Add(_cursor.Key, _cursor.Value);
+            yield return true;
+        }
     }
 
-    private IEnumerable<bool> Update(IEnumerable<Page> pages, IEnumerable<byte[]> changed)
+    private IEnumerable<bool> Update(IEnumerable<Page> pages, IEnumerable<ChangedRange> changed)
     {
-        using var keys = changed.GetEnumerator();
-        var key = Next(keys);
+        using var ranges = changed.GetEnumerator();
+        var range = Next(ranges);
+
+        // The entries from this key up to the next unchanged page must be read.
+        byte[]? unread = null;
         foreach (var page in pages)
         {
-            for (; key is not null && !page.Covers(key) && key.AsSpan().SequenceCompareTo(page.Start) < 0; key = Next(keys))
-                yield return AddIfPresent(key);
-
-            if (key is null || !page.Covers(key))
+            for (; range is not null && page.IsAbove(range.Last); range = Next(ranges))
+                unread ??= range.First;
+            if (range is not null && !page.IsBelow(range.First))
             {
-                _cutter.Add(page);
-                _isInPlace = false;
-                yield return true;
+                unread ??= range.First.AsSpan().SequenceCompareTo(page.Start) < 0 ? range.First : page.Start;
                 continue;
             }
 
-            MoveTo(key.AsSpan().SequenceCompareTo(page.Start) < 0 ? key : page.Start);
-            while (_cursor.IsValid && page.Covers(_cursor.Key))
-                yield return AddEntry();
-            while (key is not null && page.Covers(key))
-                key = Next(keys);
+            foreach (var step in unread is null ? [] : Read(unread, page))
+                yield return step;
+            unread = null;
+            _cutter.Add(page);
+            yield return true;
         }
 
-        for (; key is not null; key = Next(keys))
-            yield return AddIfPresent(key);
+        unread ??= range?.First;
+        foreach (var step in unread is null ? [] : Read(unread, before: null))
+            yield return step;
     }
 
-    private static byte[]? Next(IEnumerator<byte[]> keys) => keys.MoveNext() ? keys.Current : null;
-
-    private void MoveTo(byte[] key)
-    {
-        if (!_isInPlace)
-            _cursor.Seek(key);
-        _isInPlace = true;
-    }
-
-    private bool AddIfPresent(byte[] key)
-    {
-        MoveTo(key);
-        return _cursor.IsValid && _cursor.Key.SequenceEqual(key) && AddEntry();
-    }
-
-    private bool AddEntry()
-    {
-        _cutter.Add(_cursor.Key, _cursor.Value);
-        _cursor.Next();
-        return true;
-    }
+    private static ChangedRange? Next(IEnumerator<ChangedRange> ranges) => ranges.MoveNext() ? ranges.Current : null;
 
     private ReadOnlyMemory<byte> Reread(byte[] start, int length)
     {

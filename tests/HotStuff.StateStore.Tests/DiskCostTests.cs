@@ -1,0 +1,80 @@
+using HotStuff.StateMachine;
+
+namespace HotStuff.StateStore.Tests;
+
+/// <summary>Counts what commands on a state on disk make its database read and write.</summary>
+public sealed class DiskCostTests
+{
+    [Theory]
+    [InlineData("kv", 1)]
+    [InlineData("typed", 0)]
+    [InlineData("events", 0)]
+    public void The_quota_adds_a_read_only_to_a_blind_put(string kind, int extraReads)
+    {
+        const int Commands = 50;
+
+        // Some keys displace each other in the cache.
+        Assert.InRange(ReadsWith(quota: 1 << 20) - ReadsWith(quota: null) - (extraReads * Commands), 0, Commands / 5);
+
+        int ReadsWith(long? quota)
+        {
+            var (chain, reads) = (new QuotaChain(quota), 0);
+            var subject = new QuotaSubject(kind, () => chain.Now);
+            using var replica = new StateReplica(new MemoryDisk(), chain.Limits) { NewState = chain.NewState };
+            replica.Start(isOnDisk: true, subject.NewMachine());
+            replica.Disk.Reads = name => reads += name == "live" ? 1 : 0;
+            for (var item = 0; item < Commands; item++)
+                Assert.True(subject.IsSuccess(QuotaRuleTests.ResultOf(replica.Commit(chain.Next(0, subject.Write(item, 128))))));
+            return reads;
+        }
+    }
+
+    [Fact]
+    public void Prefetching_pauses_while_commands_find_nothing()
+    {
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
+        Fill(replica, keys: 1, bytes: 1);
+
+        Assert.Equal(0, PrefetchedAfter(Gets(1, 300)));
+        Assert.Equal(10, PrefetchedAfter(Gets(0, 1)));
+
+        int PrefetchedAfter(IEnumerable<byte[]> commands)
+        {
+            var (block, reads) = (replica.Commit(commands), 0);
+            replica.Disk.Reads = _ => reads++;
+            replica.Stored.ReadAhead(StateReplica.Child(block, Gets(0, 10)));
+            return reads;
+        }
+    }
+
+    [Theory]
+    [InlineData(0, 1, 1, 1)]
+    [InlineData(5_000, 1, 10, 0)]
+    [InlineData(0, 300, 1, 0)]
+    [InlineData(0, 300, 2, 1)]
+    public void Only_found_values_cause_a_write_batch_and_less_often_with_a_large_client_table(int first, int bytes, int seconds, int batches)
+    {
+        var (time, written) = (new ManualTime(), 0);
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged) { Time = time, BatchCommands = 1_000_000 };
+        Fill(replica, keys: 5_000, bytes);
+        replica.Disk.Changes = () => written++;
+        time.Advance(TimeSpan.FromSeconds(seconds));
+
+        foreach (var gets in Gets(first, 5_000).Chunk(1_000))
+            replica.Commit(gets);
+
+        Assert.Equal(batches, written);
+    }
+
+    private static IEnumerable<byte[]> Gets(int first, int count) =>
+        Enumerable.Range(first, count).Select(key => KeyValueCommand.Get(BitConverter.GetBytes(key)));
+
+    /// <summary>Stores values in the database, and as results in the client table.</summary>
+    private static void Fill(StateReplica replica, int keys, int bytes)
+    {
+        replica.Start(isOnDisk: true);
+        foreach (var some in Enumerable.Range(0, keys).Chunk(1_000))
+            replica.Commit(some.Select(key => KeyValueCommand.Put(BitConverter.GetBytes(key), new byte[bytes])).Concat(Gets(some[0], some.Length)));
+        replica.Checkpoint();
+    }
+}
