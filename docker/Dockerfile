@@ -9,8 +9,8 @@ COPY . .
 ARG MinVerVersionOverride
 # Benchmarks, fault injection and the simulator are left out. To include them: --build-arg LABORATORY=true
 ARG LABORATORY=false
-# Publish for one platform, to leave out the native libraries of the others.
-RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=$LABORATORY -a ${TARGETARCH:-$(dpkg --print-architecture)} --self-contained false -p:DebugType=none -o /app
+# Publish for one platform, to leave out the native libraries of the others. With its own runtime, the program starts faster.
+RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=$LABORATORY -a ${TARGETARCH:-$(dpkg --print-architecture)} --self-contained -p:DebugType=none -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app

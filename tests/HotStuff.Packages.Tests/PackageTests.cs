@@ -1,3 +1,4 @@
+using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
@@ -42,6 +43,15 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
 
         Assert.Contains("tools/net10.0/any/hotstuff.dll", files);
         Assert.Equal(libraries.Order(StringComparer.Ordinal), native.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void The_installed_tool_is_precompiled_in_a_release_build()
+    {
+        var installed = Directory.GetFiles(Path.GetDirectoryName(folder.Program)!, "HotStuff.Cluster.dll", SearchOption.AllDirectories);
+        using var assembly = new PEReader(File.OpenRead(Assert.Single(installed)));
+
+        Assert.Equal(BuildFacts.Configuration == "Release", assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0);
     }
 
     [Fact]

@@ -11,13 +11,14 @@ public sealed class TemplateTests
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.File("Program.csproj"), Checkout.Read($"templates/HotStuff.Templates/{project}"));
 
-        Assert.Equal("", await ReadyToRunAsync());
-        Assert.Equal("true", await ReadyToRunAsync("--use-current-runtime"));
-        Assert.Equal("true", await ReadyToRunAsync("-r", "linux-arm64"));
+        Assert.Equal("", await ValueAsync("PublishReadyToRun"));
+        Assert.Equal("true", await ValueAsync("PublishReadyToRun", "--use-current-runtime"));
+        Assert.Equal("true", await ValueAsync("PublishReadyToRun", "-r", "linux-arm64"));
+        Assert.Equal("true", await ValueAsync("PublishReadyToRunComposite", "--use-current-runtime", "--self-contained"));
 
-        async Task<string> ReadyToRunAsync(params string[] options)
+        async Task<string> ValueAsync(string property, params string[] options)
         {
-            using var evaluation = new SampleProcess("dotnet", folder.Path, ["build", "--no-restore", "-getProperty:PublishReadyToRun", .. options]);
+            using var evaluation = new SampleProcess("dotnet", folder.Path, ["build", "--no-restore", $"-getProperty:{property}", .. options]);
             return (await evaluation.EndAsync()).Output.Trim();
         }
     }

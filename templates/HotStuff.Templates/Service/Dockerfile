@@ -8,7 +8,7 @@ RUN dotnet tool install hotstuff --version VERSION --source /packages --tool-pat
 
 FROM sdk AS build
 COPY . /source
-RUN dotnet publish /source/Auctions -c Release --use-current-runtime --self-contained false -o /app
+RUN dotnet publish /source/Auctions -c Release --use-current-runtime --self-contained -o /app
 
 # The command line, for keygen and status. The service's image does not contain it.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
@@ -16,7 +16,7 @@ COPY --from=build-tool /tools /tools
 ENV PATH="$PATH:/tools"
 ENTRYPOINT ["hotstuff"]
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 COPY --from=build /app /app
 RUN mkdir /data /keys && chown app:app /data /keys
 USER app
@@ -27,4 +27,4 @@ EXPOSE 5000 8080
 # Checks that the replica is alive, not that it is ready: a restart does not help a replica that waits for others. The image has no curl.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=10s \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
-ENTRYPOINT ["dotnet", "Auctions.dll"]
+ENTRYPOINT ["/app/Auctions"]
