@@ -23,9 +23,9 @@ internal sealed class AuctionService(ComparisonOptions options, CancellationToke
 
     public override Task StartAsync()
     {
-        var program = Path.GetFullPath(Path.Combine(options.Service, "Auctions.dll"));
+        var program = Path.GetFullPath(Path.Combine(options.Service, "Auctions"));
         for (var i = 0; i < Replicas; i++)
-            Servers.Start("dotnet", $"\"{program}\" --urls {At(i)} --HotStuff:KeyFile=replica-{i}.key --HotStuff:DataDirectory=data-{i}");
+            Servers.Start(program, $"--urls {At(i)} --HotStuff:KeyFile=replica-{i}.key --HotStuff:DataDirectory=data-{i}");
         return Servers.UntilAsync(() => PostAsync(At(0, "lots"), Vase));
     }
 

@@ -10,16 +10,20 @@ namespace HotStuff.Benchmarks;
 /// <summary><c>compare</c>: measures a typed service, the engine and the key-value store in turn with etcd. See compare.sh.</summary>
 internal sealed class Comparison(ComparisonOptions options, CancellationToken cancellation)
 {
+    private static readonly (string Name, string Unit, Func<Contender, Func<int, Task>> Request, int Callers)[] Throughputs =
+    [
+        ("HTTP `POST`, 64 connections", "requests", one => one.WriteByHttpAsync, 64),
+        ("HTTP `GET`, 64 connections", "requests", one => one.ReadByHttpAsync, 64),
+        ("`SendAsync`, 2,000 in flight", "commands", one => one.WriteAsync, Contender.Rows),
+        ("`QueryAsync`, 64 in flight", "queries", one => one.QueryAsync, 64),
+    ];
+
     private readonly ComparisonTable _table = new();
     private readonly Loads _loads = new(cancellation);
     private string _etcd = "without etcd";
 
     private (string Name, Func<Contender, Task<double>> Measure)[] Rows =>
     [
-        ("HTTP `POST`, 64 connections: requests/s", one => _loads.ThroughputAsync(one.WriteByHttpAsync, 64)),
-        ("HTTP `GET`, 64 connections: requests/s", one => _loads.ThroughputAsync(one.ReadByHttpAsync, 64)),
-        ("`SendAsync`, 2,000 in flight: commands/s", one => _loads.ThroughputAsync(one.WriteAsync, Contender.Rows)),
-        ("`QueryAsync`, 64 in flight: queries/s", one => _loads.ThroughputAsync(one.QueryAsync, 64)),
         ("one command: latency, ms", one => _loads.LatencyAsync(one.WriteAsync)),
         ("one linearizable read: latency, ms", one => _loads.LatencyAsync(one.ReadAsync)),
         ("CPU of an idle server, % of a core", one => _loads.IdleAsync(one.Servers)),
@@ -61,9 +65,10 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         var parts = Array.ConvertAll<string, Func<Task>>(options.Parts.Split(','), part => part switch
         {
             "service" => MeasureServiceAsync,
+            "settlement" => MeasureSettlementAsync,
             "engine" => MeasureEngineAsync,
             "store" => MeasureStoreAsync,
-            _ => throw new FormatException($"--parts has '{part}'; allowed: service, engine, store"),
+            _ => throw new FormatException($"--parts has '{part}'; allowed: service, settlement, engine, store"),
         });
         foreach (var part in parts)
             await part();
@@ -91,12 +96,41 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         await _loads.ThroughputAsync(service.ReadByHttpAsync, 64, TimeSpan.FromSeconds(4));
         for (var round = 0; round < options.Rounds; round++)
         {
+            foreach (var (name, unit, request, callers) in Throughputs)
+            {
+                var ours = await _loads.CostAsync(service.Servers, request(service), callers);
+                Add(name, unit, ours, etcd is null ? null : await _loads.CostAsync(etcd.Servers, request(etcd), callers));
+            }
+
             foreach (var (name, measure) in Rows)
                 _table.Add(name, await measure(service), etcd is null ? null : await measure(etcd));
         }
 
         await service.Servers.StopAsync();
         _table.Add("start after all these loads and a clean stop: s", await TimeToStartAsync(service));
+    }
+
+    private async Task MeasureSettlementAsync()
+    {
+        await using var etcd = NewEtcd();
+        using var service = new SettlementService(options, cancellation);
+        await StartAsync(etcd);
+        await service.StartAsync();
+        await _loads.ThroughputAsync(service.PayAsync, 64, TimeSpan.FromSeconds(options.Sustain));
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            Add(
+                "Settlement with every safeguard, 64 connections",
+                "requests",
+                await _loads.CostAsync(service.Servers, service.PayAsync, 64),
+                etcd is null ? null : await _loads.CostAsync(etcd.Servers, etcd.WriteByHttpAsync, 64));
+        }
+    }
+
+    private void Add(string name, string unit, (double Rate, double Cpu) ours, (double Rate, double Cpu)? theirs)
+    {
+        _table.Add($"{name}: {unit}/s", ours.Rate, theirs?.Rate);
+        _table.Add($"{name}: CPU µs each", ours.Cpu, theirs?.Cpu);
     }
 
     private async Task MeasureEngineAsync()

@@ -9,11 +9,14 @@ internal sealed record ComparisonOptions
     /// <summary>The folder to which samples/Auctions was published.</summary>
     public string Service { get; init; } = ".";
 
+    /// <summary>The folder to which samples/Settlement was published.</summary>
+    public string Settlement { get; init; } = ".";
+
     /// <summary>The executable of etcd; empty to measure without it.</summary>
     public string Etcd { get; init; } = "";
 
-    /// <summary>Which of service, engine and store to measure, separated by commas.</summary>
-    public string Parts { get; init; } = "service,engine,store";
+    /// <summary>Which of service, settlement, engine and store to measure, separated by commas.</summary>
+    public string Parts { get; init; } = "service,settlement,engine,store";
 
     public int Rounds { get; init; } = 3;
 

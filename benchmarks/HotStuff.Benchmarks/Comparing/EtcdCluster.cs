@@ -13,9 +13,11 @@ internal sealed class EtcdCluster(ComparisonOptions options, CancellationToken c
 {
     private const int Members = 3;
 
+    private static readonly byte[] Put = LeanGrpcClient.HeadersOf("/etcdserverpb.KV/Put");
+    private static readonly byte[] Get = LeanGrpcClient.HeadersOf("/etcdserverpb.KV/Range");
+
     private readonly Lot _lot = new(Guid.NewGuid(), "vase", DateTimeOffset.UnixEpoch, Cents: 1, "alice");
-    private GrpcChannel? _channel;
-    private KV.KVClient _store = null!;
+    private LeanGrpcClient? _store;
     private int _leader;
 
     public string Version { get; private set; } = "";
@@ -45,19 +47,19 @@ internal sealed class EtcdCluster(ComparisonOptions options, CancellationToken c
                 (_leader, Version) = (member, status.Version);
         }
 
-        _store = new KV.KVClient(_channel = Connect(_leader));
+        _store = new LeanGrpcClient(At(_leader).Port);
         await Task.WhenAll(Enumerable.Range(0, Rows).Select(WriteAsync));
     }
 
     public Task PutAsync(int row, byte[] value) =>
-        _store.PutAsync(new PutRequest { Key = Wrap(KeyOf(row)), Value = Wrap(value) }).ResponseAsync;
+        _store!.CallAsync(Put, new PutRequest { Key = Wrap(KeyOf(row)), Value = Wrap(value) });
 
     public override Task WriteAsync(int row) => PutAsync(row, NextValue());
 
-    public override Task ReadAsync(int row) => _store.RangeAsync(new RangeRequest { Key = Wrap(KeyOf(row)) }).ResponseAsync;
+    public override Task ReadAsync(int row) => _store!.CallAsync(Get, new RangeRequest { Key = Wrap(KeyOf(row)) });
 
     public override Task QueryAsync(int row) =>
-        _store.RangeAsync(new RangeRequest { Key = Wrap(KeyOf(row)), Serializable = true }).ResponseAsync;
+        _store!.CallAsync(Get, new RangeRequest { Key = Wrap(KeyOf(row)), Serializable = true });
 
     public override Task WriteByHttpAsync(int row) => PostAsync(At(_leader, "v3/kv/put"), new { Key = KeyOf(row), Value = NextValue() });
 
@@ -78,7 +80,7 @@ internal sealed class EtcdCluster(ComparisonOptions options, CancellationToken c
 
     public override ValueTask DisposeAsync()
     {
-        _channel?.Dispose();
+        _store?.Dispose();
         return base.DisposeAsync();
     }
 

@@ -24,6 +24,16 @@ internal sealed class Loads(CancellationToken cancellation)
         return latencies.Sum(ofCaller => ofCaller.Count) / Stopwatch.GetElapsedTime(started).TotalSeconds;
     }
 
+    /// <summary>Requests per second, and the CPU time per request of the busiest server process, in microseconds.</summary>
+    public async Task<(double Rate, double Cpu)> CostAsync(Servers servers, Func<int, Task> request, int callers)
+    {
+        await RunAsync(request, callers, WarmUp);
+        var (before, started) = (servers.Cpu, Stopwatch.GetTimestamp());
+        var requests = (await RunAsync(request, callers, Measured)).Sum(ofCaller => ofCaller.Count);
+        var rate = requests / Stopwatch.GetElapsedTime(started).TotalSeconds;
+        return (rate, servers.Cpu.Zip(before, (end, start) => end - start).Max().TotalMicroseconds / requests);
+    }
+
     /// <summary>The median in milliseconds, with one caller.</summary>
     public async Task<double> LatencyAsync(Func<int, Task> request, Func<Task>? between = null)
     {

@@ -13,15 +13,17 @@ internal sealed class Servers(CancellationToken cancellation) : IDisposable
 
     public TimeSpan MeanCpu => TimeSpan.FromTicks((long)Refreshed().Average(process => process.TotalProcessorTime.Ticks));
 
+    public TimeSpan[] Cpu => [.. Refreshed().Select(process => process.TotalProcessorTime)];
+
     public long MaxResidentBytes => Refreshed().Max(process => process.WorkingSet64);
 
     public string PathOf(string file) => Path.Combine(_directory.FullName, file);
 
-    public void Start(string program, FormattableString arguments)
+    public void Start(string program, FormattableString arguments, string folder = "")
     {
         var process = Process.Start(new ProcessStartInfo(program, FormattableString.Invariant(arguments))
         {
-            WorkingDirectory = _directory.FullName,
+            WorkingDirectory = Directory.CreateDirectory(PathOf(folder)).FullName,
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -33,9 +35,9 @@ internal sealed class Servers(CancellationToken cancellation) : IDisposable
     }
 
     /// <summary>Runs a program to its end.</summary>
-    public async Task RunAsync(string program, FormattableString arguments)
+    public async Task RunAsync(string program, FormattableString arguments, string folder = "")
     {
-        Start(program, arguments);
+        Start(program, arguments, folder);
         await _running[^1].WaitForExitAsync(cancellation).WaitAsync(Bound, cancellation);
         using var process = _running[^1];
         _running.Remove(process);
