@@ -123,19 +123,21 @@ public sealed class HsmSignerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_signer_whose_token_is_destroyed_says_how_to_switch_to_the_next_keys()
+    public async Task A_signer_whose_token_is_lost_keeps_its_keys_until_an_epoch_has_replaced_them()
     {
-        var next = RenewedKeyFile.NameOf(KeyFile);
-        ReplicaKeyFile.Save(next, _chain.Keys[2]);
+        // The replicas report an epoch with the keys of the next file, but no earlier one with the lost keys.
+        ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), _chain.Keys[2]);
+        EpochConfiguration[] epochs = [EpochConfiguration.Of(_chain.Genesis)];
+        var succession = new KeySuccession(() => Task.FromResult(epochs), TimeProvider.System);
+        var access = AccessTo(Local) with { Succession = succession };
         _hsm.Signed = FakeHsm.Lost;
-        Serve(Local).Dispose();
-        Assert.Contains(_log, line => line.EndsWith($"move that file to {KeyFile} and restart the signer", StringComparison.Ordinal));
+        using (Serve(Local))
+        {
+            for (var i = 0; i < 3; i++)
+                await Assert.ThrowsAsync<SignerUnavailableException>(() => access.ConnectAsync(CancellationToken.None));
+        }
 
-        File.Move(next, KeyFile, overwrite: true);
-        using var server = Serve(Local);
-        using var node = await OpenAsync(Local);
-
-        Assert.Equal(_chain.Signers[2].SignShare(Vote), await OnThread(() => node.SignShare(Vote)));
+        Assert.True(File.Exists(RenewedKeyFile.NameOf(KeyFile)));
     }
 
     [Fact]

@@ -26,13 +26,22 @@ internal sealed class ReplicaIdentity(Genesis genesis, IReplicaSigner signer, Ke
         if (settings.Signer.Address is { } address)
         {
             var token = settings.Signer.TokenFile is { } file ? TokenFile.Load(file, SignerToken.MinLength) : "";
-            var access = new SignerAccess(address, genesis.ChainId, token) { Files = [settings.GenesisFile, settings.KeyFile] };
+            var access = new SignerAccess(address, genesis.ChainId, token)
+            {
+                Files = [settings.GenesisFile, settings.KeyFile],
+                Succession = new KeySuccession(AskEpochsAsync, HostRuntime.Default.Time),
+            };
             var remote = await RemoteSigner.OpenAsync(access, waiting, cancellation);
             return Admit(remote, remote.HasKeysOf, remote.Origin);
         }
 
         var local = ReplicaKeyFile.LoadOfAnyEpoch(settings.KeyFile, first);
         return Admit(local, local.HasKeysOf, settings.KeyFile);
+
+        async Task<EpochConfiguration[]> AskEpochsAsync() =>
+            await PeerDiscovery.AskEpochsAsync(settings, genesis, HostRuntime.Default, CancellationToken.None) is { } chain
+                ? [.. chain.All]
+                : [];
 
         ReplicaIdentity Admit(IReplicaSigner signer, Func<Validator, bool> hasKeysOf, string origin)
         {

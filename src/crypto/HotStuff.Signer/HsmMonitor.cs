@@ -27,13 +27,12 @@ internal sealed class HsmMonitor : IDisposable
 
     public bool CanSign => Volatile.Read(ref _problem) is null;
 
+    public bool HasNextKeys => File.Exists(RenewedKeyFile.NameOf(_keyFile));
+
     /// <summary>Disconnects the node, which then waits and resends its requests. It would not retry after a refusal.</summary>
     public void Fail(HsmException problem)
     {
-        // Only a connected node can say that the next keys' epoch has begun, and no node connects without the current keys.
-        var advice = RenewedKeyFile.NameOf(_keyFile) is var next && File.Exists(next)
-            ? $"; if these keys are lost and the epoch of {next} has begun, move that file to {_keyFile} and restart the signer"
-            : "";
+        var advice = HasNextKeys ? $"; {RenewedKeyFile.NameOf(_keyFile)} is used once the node reports that its epoch has begun" : "";
         Set(problem.Message + advice);
         _disconnect();
     }

@@ -11,6 +11,9 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
     /// <summary>The node's files whose directories are searched for a <see cref="SignerToken"/>.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
+    /// <summary>Lets a signer whose token is lost switch to its next keys.</summary>
+    public KeySuccession? Succession { get; init; }
+
     /// <summary>Timeout for connecting and for writes.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
 
@@ -37,7 +40,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
                         : $"the signer at {Address} has a different token than this node");
             }
 
-            var session = SignerSession.Begin(connection.Socket, stream)
+            var session = SignerSession.Begin(connection.Socket, stream, Succession)
                 ?? throw new SignerUnavailableException($"the process at {Address} is not a signer, or its version is incompatible");
             return isSignedBy(session.Greeting.Replica, session.Greeting.Keys.Identity)
                 ? session
@@ -130,7 +133,7 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
 
     /// <summary>Reads the greeting; null on any other input.</summary>
     /// <exception cref="IOException">The connection failed, or the signer is busy.</exception>
-    public static SignerSession? Begin(Socket socket, Stream stream)
+    public static SignerSession? Begin(Socket socket, Stream stream, KeySuccession? succession)
     {
         var reader = new SignerFrameReader(stream);
         if (reader.Read() is not { } frame)
@@ -138,7 +141,17 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
         if (frame.Kind == SignerFrameKind.Busy)
             throw new IOException("it serves another node");
         if (frame.Kind == SignerFrameKind.HsmUnavailable)
+        {
+            if (SignerGreeting.TryDecode(frame.Content.Span) is { } lost && succession?.RequestFor(lost) is { } request)
+            {
+                var writer = new SignerFrameWriter(stream);
+                writer.Add(SignerFrameKind.Find, 0, request);
+                writer.Flush();
+            }
+
             throw new IOException("it cannot use its PKCS#11 token, and its log says why");
+        }
+
         if (frame.Kind != SignerFrameKind.Greeting || SignerGreeting.TryDecode(frame.Content.Span) is not { } greeting)
             return null;
         // The signer stays silent while the node sends no requests.

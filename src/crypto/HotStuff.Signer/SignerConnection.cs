@@ -31,6 +31,17 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
         _writer.Flush();
     }
 
+    /// <summary>Rejects the node, and returns the keys that it says have replaced the lost ones, with the last epoch of those.</summary>
+    public (byte[] Name, Epoch Last)? AskForSuccessor(SignerGreeting lost)
+    {
+        _writer.Add(SignerFrameKind.HsmUnavailable, 0, lost.Encode());
+        _writer.Flush();
+        return Read() is { Kind: SignerFrameKind.Find, Content: var content }
+            && SignerFrame.DecodeEpoch(content.Span[ReplicaPublicKeys.NameSize..]) is { } last
+                ? (content[..ReplicaPublicKeys.NameSize].ToArray(), last)
+                : null;
+    }
+
     /// <inheritdoc/>
     public void Answer(uint id, Signature signature, SigningRefusal? refusal)
     {

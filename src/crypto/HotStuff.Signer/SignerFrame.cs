@@ -31,7 +31,10 @@ internal enum SignerFrameKind : byte
     /// <summary>Signer: a <see cref="SigningRefusal"/> (1 byte).</summary>
     Refused = 7,
 
-    /// <summary>Signer: it cannot use its PKCS#11 token at the moment, and closes this connection.</summary>
+    /// <summary>
+    /// Signer: it cannot use its PKCS#11 token at the moment, and closes this connection. If it has next keys, the content is its
+    /// <see cref="SignerGreeting"/>, and the node may first send one <see cref="Find"/>, to say that their epoch has begun.
+    /// </summary>
     HsmUnavailable = 8,
 }
 

@@ -8,6 +8,7 @@ internal sealed class SignerKeys(KeyFileSigner current, ChainId chain, string si
 {
     // Old keys stay, because the node may still use them during an epoch change.
     private readonly List<(ReplicaPublicKeys Public, KeyFileSigner Signer)> _known = [(ReplicaPublicKeys.Of(current.Keys), current)];
+    private readonly HashSet<ReplicaSigner> _lost = [];
 
     /// <summary>The keys in the key file, or their successors once the node has entered the successors' epoch.</summary>
     public ReplicaSigner Current { get; private set; } = current.Keys;
@@ -19,6 +20,8 @@ internal sealed class SignerKeys(KeyFileSigner current, ChainId chain, string si
     public ReplicaSigner? Find(ReadOnlySpan<byte> name, Epoch? last)
     {
         var known = FindKnown(name);
+        if (known is not null && _lost.Contains(known))
+            return null;
         if (known is not null && last is null)
             return known;
         var wanted = name.ToArray();
@@ -42,6 +45,17 @@ internal sealed class SignerKeys(KeyFileSigner current, ChainId chain, string si
             log.Note(problem.Message);
             return known;
         }
+    }
+
+    /// <summary>
+    /// Switches to the successors of keys whose token is unavailable. Requests for the lost keys are refused from then on: the node
+    /// resends them, and each failure of the token would disconnect it again.
+    /// </summary>
+    public void ReplaceLost(ReadOnlySpan<byte> successor, Epoch last)
+    {
+        var before = Current;
+        if (Find(successor, last) is not null && Current != before)
+            _lost.Add(before);
     }
 
     /// <summary>Whether the keys would survive a restart. Their file may have been removed since they were loaded.</summary>

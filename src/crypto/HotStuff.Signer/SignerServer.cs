@@ -147,20 +147,28 @@ internal sealed class SignerServer : IDisposable
         var node = new SignerConnection(secured, _keys, _queue, _hsm);
         if (!CanSign)
         {
-            node.Reject(SignerFrameKind.HsmUnavailable);
-            return;
+            if (!_hsm.HasNextKeys)
+                node.Reject(SignerFrameKind.HsmUnavailable);
+            else if (node.AskForSuccessor(Greet()) is var (name, last))
+                TryServeAlone(caller, () => _keys.ReplaceLost(name, last));
         }
-
-        if (Interlocked.CompareExchange(ref _served, caller, null) is not null)
+        else if (!TryServeAlone(caller, () => node.Serve(Greet())))
         {
             _log.Note("rejected a second node: one is already connected");
             node.Reject(SignerFrameKind.Busy);
-            return;
         }
 
+        SignerGreeting Greet() => new(_chain, Replica, ReplicaPublicKeys.Of(_keys.Current));
+    }
+
+    private bool TryServeAlone(Caller caller, Action serve)
+    {
+        if (Interlocked.CompareExchange(ref _served, caller, null) is not null)
+            return false;
         try
         {
-            node.Serve(new SignerGreeting(_chain, Replica, ReplicaPublicKeys.Of(_keys.Current)));
+            serve();
+            return true;
         }
         finally
         {

@@ -66,6 +66,39 @@ public sealed class SoftHsmTests : IDisposable
     }
 
     [PlatformFact(Needs.SoftHsm)]
+    public async Task After_its_token_is_destroyed_a_replica_votes_with_its_next_keys_without_a_restart()
+    {
+        const string Others = "--key replica-1.key --key replica-2.key --key replica-3.key";
+        var destroyed = Assert.Single(Directory.GetDirectories(_hsm.Tokens));
+        await RunAsync($"keygen --replicas 4 --base-port {FreePorts.BasePort()} --out .");
+        using var signer = _hsm.Start(SignerLine);
+        using TestProcess own = Node(0), first = Node(1), second = Node(2), third = Node(3);
+        foreach (var node in (TestProcess[])[own, first, second, third])
+        {
+            await Processes.LineWithAsync(node.StandardOutput, "ready:");
+            _ = node.StandardOutput.ReadToEndAsync();
+        }
+
+        await RotateAsync(1, "replica");
+        await Processes.LineWithAsync(signer.StandardOutput, "has the new keys now");
+        Directory.Delete(destroyed, recursive: true);
+        await Processes.LineWithAsync(signer.StandardOutput, "PKCS#11 token 'replica': ");
+        _hsm.CreateToken("spare", "2222");
+        await RotateAsync(2, "spare");
+
+        await Processes.LineWithAsync(signer.StandardOutput, "signing resumes");
+        Assert.False(File.Exists(_directory.File("replica-0.key.next")));
+        // Without r3, every quorum needs r0.
+        third.Kill();
+        await Eventually.Holds(async () => (await _hsm.RunAsync("kv put colour blue")).ExitCode == 0);
+
+        TestProcess Node(int i) => _hsm.Start($"node --data data-{i} {(i == 0 ? "--signer unix:signer.sock" : $"--key replica-{i}.key")}");
+
+        Task RotateAsync(int epoch, string token) => RunAsync(
+            $"epoch draft --rotate 0 --hsm {token}", $"epoch approve epoch-{epoch}.json {Others}", $"epoch submit epoch-{epoch}.json");
+    }
+
+    [PlatformFact(Needs.SoftHsm)]
     public async Task After_a_wrong_PIN_a_restarted_signer_waits_for_the_operator()
     {
         await RunAsync(

@@ -23,6 +23,9 @@ public sealed class EpochChain
     /// <summary>The latest known epoch.</summary>
     public EpochConfiguration Latest => _configurations[^1];
 
+    /// <summary>Every epoch, oldest first.</summary>
+    internal IEnumerable<EpochConfiguration> All => _configurations;
+
     /// <summary>End certificate of the previous epoch; null in epoch 0.</summary>
     public EndCertificate? End => _handovers.IsEmpty ? null : _handovers[^1].End;
 
