@@ -7,6 +7,7 @@ namespace Settlement;
 // A company is identified by its member id, which outlasts its keys. No command names its sender, so nobody can act for another.
 public sealed record SetLimit(string Debtor, long Cents) : ICommand<Position>;
 public sealed record Pay(string Payee, long Cents) : ICommand<Payment>;
+[Since(2)] public sealed record DeletePayment(Guid Id) : ICommand<Payment>;
 public sealed record GetPositions : IQuery<ImmutableArray<Position>>;
 public sealed record GetPayment(Guid Id) : IQuery<Payment>;
 
@@ -27,6 +28,8 @@ public sealed class Ledger : TypedStateMachine
     private readonly Table<Guid, Payment> _payments = new("payments");
 
     public override string StateMachineName => "settlement";
+
+    public override int LatestVersion => 2;
 
     private string Company => Caller?.Owner ?? throw new InvalidOperationException("the ledger needs a chain with authorities");
 
@@ -51,6 +54,14 @@ public sealed class Ledger : TypedStateMachine
         return _payments[payment.Id] = payment;
     }
 
+    /// <summary>Frees the payer's storage quota. The debt stays, and the payment's receipts still verify.</summary>
+    public Payment Apply(DeletePayment delete)
+    {
+        Refuse(!_payments.TryGetValue(delete.Id, out var payment) || payment.Payer != Company, Problem.Invalid);
+        _payments.Remove(delete.Id);
+        return payment;
+    }
+
     public ImmutableArray<Position> Query(GetPositions get) => [.. _positions.Within(Company).Select(row => row.Value)];
 
     public Payment Query(GetPayment get) => _payments[get.Id];
@@ -58,7 +69,7 @@ public sealed class Ledger : TypedStateMachine
     protected override string? WhyDenied(ClientGrant grant, object request) => request switch
     {
         _ when grant.Scope.Length > 0 => "the ledger has no scopes",
-        SetLimit or Pay or GetPositions or ReadChanges => null,
+        SetLimit or Pay or DeletePayment or GetPositions or ReadChanges => null,
         GetPayment get when _payments.TryGetValue(get.Id, out var payment) && IsParty(grant, payment) => null,
         _ => "this is not your company's",
     };
@@ -66,7 +77,8 @@ public sealed class Ledger : TypedStateMachine
     protected override ChangeFilter ChangeFilterFor(ClientGrant grant) => new(
         change => change.StartsVersion
             || change.Caller?.Authority == grant.Owner
-            || (change.Is<Pay, Payment>(out _, out var payment) && IsParty(grant, payment)),
+            || (change.Is<Pay, Payment>(out _, out var payment) && IsParty(grant, payment))
+            || (change.Is<DeletePayment, Payment>(out _, out var deleted) && IsParty(grant, deleted)),
         row => !row.Is<(string Company, string Counterparty), Position>("positions", out var key, out _) || key.Company == grant.Owner);
 
     private static bool IsParty(ClientGrant grant, Payment payment) => payment.Payer == grant.Owner || payment.Payee == grant.Owner;

@@ -37,6 +37,8 @@ var api = app.MapGroup("").AddEndpointFilter(async (call, next) =>
 api.MapPost("/limits", (SetLimit limit, RequestId id, TypedClient ledger) => ledger.SendAsync(limit, id));
 api.MapPost("/payments", (Pay pay, RequestId id, TypedClient ledger) => ledger.SendWithReceiptAsync(pay, id));
 api.MapGet("/payments/{id:guid}", (Guid id, TypedClient ledger) => ledger.ReadWithReceiptAsync(new GetPayment(id)));
+api.MapDelete("/payments/{payment:guid}", (Guid payment, RequestId id, TypedClient ledger) =>
+    ledger.SendAsync(new DeletePayment(payment), id));
 api.MapGet("/positions", (TypedClient ledger) => ledger.ReadWithReceiptAsync(new GetPositions()));
 api.MapChanges("/changes");
 await app.RunAsync();

@@ -94,6 +94,33 @@ public sealed class SettlementTests
     }
 
     [Fact]
+    public async Task From_version_2_a_payer_at_its_quota_deletes_payments_and_keeps_its_debt()
+    {
+        var chain = new InMemoryClient(new Settlement.Ledger(), new() { StorageQuota = 64 * 1024 });
+        var (alpha, beta) = (new TypedClient(chain.As("alpha")), new TypedClient(chain.As("beta")));
+        await beta.SendAsync(new SetLimit(Alpha, 1000));
+        var paid = new List<Payment>();
+        var full = await Assert.ThrowsAsync<RefusedException>(async () =>
+        {
+            while (paid.Count < 1000)
+                paid.Add(await alpha.SendAsync(new Pay(Beta, 1), $"invoice-{paid.Count}"));
+        });
+        Assert.Equal(RefusedException.StorageQuotaExceeded, full.Code);
+        var delete = new DeletePayment(paid[0].Id);
+        Assert.Equal(RefusalKind.NotUnderstood, (await Assert.ThrowsAsync<RefusedException>(() => alpha.SendAsync(delete))).Kind);
+
+        chain.Version = 2;
+        await RefusedAsync(Problem.Invalid, beta.SendAsync(delete));
+        await alpha.SendAsync(delete);
+        await alpha.SendAsync(new DeletePayment(paid[1].Id));
+        await alpha.SendAsync(new Pay(Beta, 1));
+
+        Assert.Equal(paid[0], await alpha.SendAsync(new Pay(Beta, 1), "invoice-0"));
+        Assert.Equal(paid.Count + 1, Assert.Single(await beta.ReadAsync(new GetPositions())).Cents);
+        Assert.DoesNotContain(await beta.ChangesAsync(after: paid.Count).Take(4).ToListAsync().Soon(), change => change.IsHidden);
+    }
+
+    [Fact]
     [Trait("Run", "long")]
     public async Task A_test_cluster_replaces_a_key_and_a_replica_with_an_empty_disk_agrees_on_the_owner()
     {

@@ -211,9 +211,9 @@ pay alpha 200 beta 100
 succeeds gamma hotstuff pbm "127.0.0.1:$(port_of gamma 400)" --trust production/operator/ca.pem "${operator[@]}" hotstuff resume
 
 step 'install version 2, one owner at a time'
+# The sample's version 2 is not active yet, so it can still be extended.
 version_2=(
   -e 's/record Pay(string Payee, long Cents)/record Pay(string Payee, long Cents, [Since(2)] string? Reference = null)/'
-  -e 's/^    private string Company =>/    public override int LatestVersion => 2;\n&/'
 )
 build_program version-2 "${version_2[@]}"
 for owner in "${founders[@]}"; do
