@@ -1,10 +1,36 @@
 using System.Collections;
+using System.Net;
+using HotStuff.Host.Tests.Running;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>The environment variables that containers of Akka.NET's Lighthouse set.</summary>
+/// <summary>A seed's metrics, and the environment variables that containers of Akka.NET's Lighthouse set.</summary>
 public sealed class SeedCommandTests
 {
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_seed_serves_the_expiry_of_its_certificate_but_not_to_strangers()
+    {
+        using var directory = new TemporaryDirectory();
+        using var issuer = CertificateIssuer.Create("test");
+        issuer.ForOperator("seed", 90).Save(directory.File("seed"));
+        TextFiles.CreateSecret(directory.File("secret"), new string('a', 64));
+        var (port, folder) = (FreePorts.BasePort(), directory.Path.Replace('\\', '/'));
+        await File.WriteAllTextAsync(directory.File("seed.conf"), $$"""
+            hotstuff.ops { host = "127.0.0.1", port = {{port}}, secret-file = "{{folder}}/secret" }
+            hotstuff.commands { port = {{port + 1}}, certificate-file = "{{folder}}/seed.pem", certificate-key-file = "{{folder}}/seed.key" }
+            """);
+        using var seed = HotStuffProcess.Start("seed", "--config", directory.File("seed.conf"), "--metrics-port", $"{port + 2}");
+        await Processes.LineWithAsync(seed.StandardOutput, "ready:");
+        using var http = new HttpClient();
+        var metrics = new Uri($"http://127.0.0.1:{port + 2}/metrics");
+
+        Assert.Matches("""hotstuff_expiry_timestamp_seconds\{name="seed",of="commandsCertificate"} \d""", await http.GetStringAsync(metrics));
+        http.DefaultRequestHeaders.Add("Forwarded", "for=unknown");
+        using var forwarded = await http.GetAsync(metrics);
+        Assert.Equal(HttpStatusCode.Forbidden, forwarded.StatusCode);
+    }
+
     [Fact]
     public void Lighthouse_variables_are_supported_and_HOTSTUFF_variables_override_them()
     {

@@ -50,7 +50,7 @@ public sealed class WebServer : IAsyncDisposable
     /// <summary>The live page's URL.</summary>
     public Uri Address { get; }
 
-    internal NodeMetrics Metrics => _metrics.Metrics;
+    internal NodeMetrics? Metrics => _metrics.Metrics;
 
     /// <summary>Starts the server, and returns once it listens.</summary>
     /// <exception cref="SettingsException">The address cannot be bound.</exception>
@@ -79,32 +79,55 @@ public sealed class WebServer : IAsyncDisposable
         TimeProvider time,
         CancellationToken cancellation = default)
     {
-        var certificate = files.Certificate;
         ExpiryMetric.Fill(node.Expiries, files.Expirable);
-        var addresses = await ResolveAsync(settings.Host, port, cancellation);
-        var connections = new HttpConnections(time);
-        var application = Build(node, addresses, port, certificate, connections);
+        settings = settings with { Port = port };
+        var application = await CreateAsync(settings, files, $"{node.Self}", node.Genesis.Limits.MaxCommandBytes, time, cancellation);
         var observer = new NodeObserver(node, time);
         var feed = new LiveFeed(node, observer, time, application.Lifetime.ApplicationStopping);
         var metrics = new MetricsExport(new NodeMetrics(node, observer, () => feed.Watchers));
+        PageFiles.Map(application);
+        ApiEndpoints.Map(application, node, observer, feed, GrantCheck.Of(gateway));
+        if (gateway is not null)
+            new GatewayEndpoints(gateway, () => node.Configuration).Map(application);
+        else
+            GatewayEndpoints.MapOff(application);
+        return await ListenAsync(application, settings, files, metrics, gateway, cancellation);
+    }
 
-        var access = new AccessRule(files.Token, settings.Host, $"hotstuff-{node.Self}");
+    /// <summary>Serves only the metrics of the process. Takes ownership of the files.</summary>
+    internal static async Task<WebServer> StartForSeedAsync(HttpSettings settings, HttpFiles files, CancellationToken cancellation)
+    {
+        var application = await CreateAsync(settings, files, "seed", maxCommandBytes: 0, TimeProvider.System, cancellation);
+        return await ListenAsync(application, settings, files, new MetricsExport(metrics: null), gateway: null, cancellation);
+    }
+
+    /// <summary>Creates an application with connection limits and access control, but no routes.</summary>
+    private static async Task<WebApplication> CreateAsync(
+        HttpSettings settings, HttpFiles files, string name, int maxCommandBytes, TimeProvider time, CancellationToken cancellation)
+    {
+        var addresses = await ResolveAsync(settings.Host, settings.Port, cancellation);
+        var connections = new HttpConnections(time);
+        var application = Build(maxCommandBytes, addresses, settings.Port, files.Certificate, connections);
         application.UseExceptionHandler();
         application.UseStatusCodePages();
         application.Use(ReadAsGet);
         application.UseRouting();
         application.Use(connections.ServeAsync);
-        application.Use(access.InvokeAsync);
-        PageFiles.Map(application);
-        ApiEndpoints.Map(application, node, observer, feed, GrantCheck.Of(gateway));
-        metrics.Map(application, "/metrics");
-        if (gateway is not null)
-            new GatewayEndpoints(gateway, () => node.Configuration).Map(application);
-        else
-            GatewayEndpoints.MapOff(application);
-        application.MapOpenApi("/openapi.json");
+        application.Use(new AccessRule(files.Token, settings.Host, $"hotstuff-{name}").InvokeAsync);
+        return application;
+    }
 
-        var address = new UriBuilder(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, settings.Host, port).Uri;
+    private static async Task<WebServer> ListenAsync(
+        WebApplication application,
+        HttpSettings settings,
+        HttpFiles files,
+        MetricsExport metrics,
+        IHotStuffClient? gateway,
+        CancellationToken cancellation)
+    {
+        metrics.Map(application, "/metrics");
+        application.MapOpenApi("/openapi.json");
+        var address = new UriBuilder(files.Certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, settings.Host, settings.Port).Uri;
         var server = new WebServer(application, metrics, gateway, files, address);
         try
         {
@@ -114,7 +137,7 @@ public sealed class WebServer : IAsyncDisposable
         {
             await server.DisposeAsync();
             if (Causes.Find<SocketException>(exception) is { } cause)
-                throw ListenProblem.Of("http", "host", settings.Host, port, cause);
+                throw ListenProblem.Of("http", "host", settings.Host, settings.Port, cause);
             throw;
         }
 
@@ -135,7 +158,7 @@ public sealed class WebServer : IAsyncDisposable
 
     /// <summary>Builds a bare host without configuration sources, logging or control of the process lifetime.</summary>
     private static WebApplication Build(
-        IOperatedNode node, IReadOnlyList<IPAddress> addresses, int port, CertificateFile? certificate, HttpConnections connections)
+        int maxCommandBytes, IReadOnlyList<IPAddress> addresses, int port, CertificateFile? certificate, HttpConnections connections)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "hotstuff" });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -147,7 +170,7 @@ public sealed class WebServer : IAsyncDisposable
             kestrel.Limits.MaxConcurrentConnections = 2 * HttpConnections.MaxConnections;
             kestrel.Limits.KeepAliveTimeout = KeepAlive;
             kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
-            kestrel.Limits.MaxRequestBodySize = node.Genesis.Limits.MaxCommandBytes + RoomForHeaders;
+            kestrel.Limits.MaxRequestBodySize = maxCommandBytes + RoomForHeaders;
             kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
             foreach (var address in addresses)
             {

@@ -3,6 +3,7 @@ using System.CommandLine;
 using HotStuff.Cluster;
 using HotStuff.Hosting;
 using HotStuff.Operator;
+using HotStuff.Web;
 
 namespace HotStuff.CommandLine;
 
@@ -12,7 +13,7 @@ internal sealed class SeedCommand : HostCommand
     private const int CommandPort = 9110;
 
     private readonly Option<string?> _config = NewOption.OptionalText(
-        "--config", "A node's settings file (HOCON); the seed uses the sections ops, commands and log-file", "FILE");
+        "--config", "A node's settings file (HOCON); the seed uses the sections ops, commands, http and log-file", "FILE");
     private readonly Option<string?> _host = NewOption.OptionalText(
         "--host", "The host name or address at which members reach this seed (hotstuff.ops.host, CLUSTER_IP)", "HOST");
     private readonly Option<string?> _bindHost = NewOption.OptionalText(
@@ -22,10 +23,14 @@ internal sealed class SeedCommand : HostCommand
     private readonly Option<string?> _seeds = NewOption.OptionalText(
         "--seeds", "All seeds in order, separated by commas (hotstuff.ops.seeds, CLUSTER_SEEDS); by default only this seed", "LIST");
 
+    // Not hotstuff.http.port, because a seed may share its settings file with a node on the same machine.
+    private readonly Option<int?> _metricsPort = NewOption.OptionalInteger(
+        "--metrics-port", "Serves /metrics on this port, with a node's HTTP settings for host, token and certificate", 1, 65_535);
+
     public SeedCommand()
         : base("seed", "Runs a seed node of the management cluster, without a replica, until SIGTERM or Ctrl-C.")
     {
-        Add(_config, _host, _bindHost, _port, _seeds);
+        Add(_config, _host, _bindHost, _port, _seeds, _metricsPort);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -39,15 +44,19 @@ internal sealed class SeedCommand : HostCommand
         arguments.GetValue(_config),
         Translate(Environment.GetEnvironmentVariables()),
         KeysGiven(arguments),
-        settings => RunAsync(settings, cancellationToken));
+        settings => RunAsync(settings, arguments.GetValue(_metricsPort), cancellationToken));
 
-    private static async Task<int> RunAsync(NodeSettings settings, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(NodeSettings settings, int? metricsPort, CancellationToken cancellationToken)
     {
-        var files = new ServiceFiles(null, settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, CommandPort) : null);
+        var http = settings.Http with { Port = metricsPort ?? 0, Gateway = false };
+        var files = new ServiceFiles(
+            metricsPort is null ? null : HttpFiles.Load(http),
+            settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, CommandPort) : null);
         var control = new LogControl(settings.LogLevel);
         await using var log = NodeLog.Create(control, "seed", settings.LogFile);
         using var credentials = files.Watch(line => log.Warning("{Line:l}", line), line => log.Information("{Line:l}", line));
         credentials.PublishAs("seed");
+        await using var web = files.Http is null ? null : await WebServer.StartForSeedAsync(http, files.Http, cancellationToken);
         await using var seed = OpsSeed.Start(NodeLog.WithActors(settings));
         await using var commands = files.Commands is { } options
             ? await CommandHost.StartAsync(

@@ -8,7 +8,8 @@ using OpenTelemetry.Metrics;
 namespace HotStuff.Web;
 
 /// <summary>Serves the meters <c>HotStuff</c> and <c>System.Runtime</c> in the text format of Prometheus.</summary>
-internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
+/// <param name="metrics">Null in a process without a replica.</param>
+internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
 {
     // Slightly above the number of label combinations of any instrument but those of requests and members. Series are preallocated, so
     // the default of 2000 would take megabytes.
@@ -17,19 +18,19 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
-        .AddView(instrument => metrics.IsOfAnotherNode(instrument) ? MetricStreamConfiguration.Drop
+        .AddView(instrument => metrics?.IsOfAnotherNode(instrument) == true ? MetricStreamConfiguration.Drop
             : instrument is Histogram<double> or Histogram<int> ? null
             : instrument.Name is NodeMetrics.ValidatorWorking
                 ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
-                ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics.RequestSeries) }
+                ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics?.RequestSeries ?? 0) }
             : instrument.Name is NodeMetrics.StorageUsed or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit
                 ? new MetricStreamConfiguration { CardinalityLimit = MaxMembers }
             : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))
         .Build();
 
-    public NodeMetrics Metrics => metrics;
+    public NodeMetrics? Metrics => metrics;
 
     /// <summary>Each scrape refreshes the metrics first.</summary>
     public void Map(IEndpointRouteBuilder routes, string path) => routes.MapPrometheusScrapingEndpoint(
@@ -37,7 +38,8 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
         _provider,
         branch => branch.Use(async (context, next) =>
         {
-            await metrics.RefreshAsync();
+            if (metrics is not null)
+                await metrics.RefreshAsync();
             await next(context);
         }),
         optionsName: null);
@@ -45,6 +47,6 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
     public void Dispose()
     {
         _provider.Dispose();
-        metrics.Dispose();
+        metrics?.Dispose();
     }
 }
