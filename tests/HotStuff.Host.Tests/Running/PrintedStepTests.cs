@@ -81,6 +81,23 @@ public sealed class PrintedStepTests
         fails 'does not understand' hotstuff inspect monday.backup --genesis local/genesis.json --machine events --export rows
         """);
 
+    // The stand-ins keep the remote machine in a folder. InstallScriptTests runs the script that they only parse.
+    [PlatformFact(Needs.Linux)]
+    public Task The_steps_after_provision_deliver_the_files_that_they_then_use() => RunAsync("""
+        sh() { command sh -n "$1"; test -f "${1%/*}/node/genesis.json"; echo "$1" >> used; }
+        sudo() { "$@"; }
+        ssh() { test "$1" = root@a.example; shift; "${@/#\//remote/}"; }
+        scp() { cp "${@/#root@a.example:/remote}"; }
+        kubectl() { test "$# $1 $2" = '3 apply -k'; ls "$3/kustomization.yaml" >> used; }
+        follow() { says ^next hotstuff provision "$@"; eval "$(sed '1,/^next/d' <<< "$said")"; }
+
+        follow --hosts a.example --out "bob's site"
+        follow --hosts a --kubernetes --out 'my pods'
+        hotstuff keygen --replicas 1 --hosts a.example
+        follow --genesis genesis.json --key replica-0.key --out 'my site'
+        printf '%s\n' remote/var/lib/hotstuff/install 'my pods/kustomization.yaml' 'my site/a.example/install' | diff - used
+        """);
+
     private static async Task RunAsync(string script)
     {
         using var directory = new TemporaryDirectory();
