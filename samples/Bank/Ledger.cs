@@ -11,6 +11,9 @@ public sealed class Ledger() : StoredStateMachine(new LedgerSnapshot())
     /// <summary>The largest deposit. A sum could overflow only with 9 billion accounts.</summary>
     public const long MaxDeposit = 1_000_000_000;
 
+    /// <inheritdoc/>
+    public override string StateMachineName => "bank";
+
     /// <summary>An account's key. Its bytes have the order of the name's character codes.</summary>
     internal static byte[] KeyOf(string account) => [(byte)'a', .. Encoding.BigEndianUnicode.GetBytes(account)];
 

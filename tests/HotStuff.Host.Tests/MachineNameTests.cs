@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -12,6 +13,8 @@ public sealed class MachineNameTests : IDisposable
     private readonly TemporaryDirectory _directory = new();
 
     private string Data => _directory.File("data");
+
+    private string NameFile => Path.Combine(Data, "machine");
 
     public void Dispose() => _directory.Dispose();
 
@@ -79,14 +82,43 @@ public sealed class MachineNameTests : IDisposable
     }
 
     [Fact]
-    public void A_mistaken_start_on_data_without_a_name_does_not_lock_out_its_program()
+    [Trait("Run", "long")]
+    public async Task A_service_neither_names_nor_damages_unnamed_data_of_the_key_value_store()
     {
-        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Data).FullName, "CURRENT"), "");
+        await KeygenAsync();
+        await StartAndStopAsync(new KeyValueStore(), IncrementTo(1));
+        File.Delete(NameFile);
 
-        Use(new KeyValueStore());
-        Use(new Shop());
+        var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new Shop()));
+        Assert.Contains("use hotstuff with --machine kv", problem.Message, StringComparison.Ordinal);
+        await StartAndStopAsync(new KeyValueStore(), IncrementTo(2));
 
-        Assert.Throws<ConfigurationProblemException>(() => Use(new KeyValueStore()));
+        // A crash before the first checkpoint leaves only blocks.
+        Directory.Delete(Path.Combine(Data, "state"), recursive: true);
+        await StartAndStopAsync(new Shop(), AddItem(1));
+        await StartAndStopAsync(new KeyValueStore(), IncrementTo(3));
+        Assert.False(File.Exists(NameFile));
+
+        static Func<IHotStuffClient, Task> IncrementTo(int sum) => async client => Assert.Equal(
+            [(byte)('0' + sum)],
+            KeyValueResult.TryRead((await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1))).Result)!.Value.ToArray());
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Only_the_service_whose_tables_it_has_names_unnamed_data()
+    {
+        await KeygenAsync();
+        await StartAndStopAsync(new Shop(), AddItem(1));
+        File.Delete(NameFile);
+
+        await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new Library()));
+        await StartAndStopAsync(new Shop(), AddItem(2));
+        Assert.Equal("typed", new MachineFile(Data).Name);
+
+        File.Delete(NameFile);
+        await StartAndStopAsync(new KeyValueStore(), async client => await client.SubmitAsync(KeyValueCommand.Delete("items\u0001"u8)));
+        await StartAndStopAsync(new Shop(), AddItem(3));
     }
 
     [Fact]
@@ -94,14 +126,17 @@ public sealed class MachineNameTests : IDisposable
     {
         Use(new KeyValueStore());
 
-        Assert.Equal("kv", File.ReadAllText(Path.Combine(Data, "machine")));
+        Assert.Equal("kv", File.ReadAllText(NameFile));
     }
+
+    private static Func<IHotStuffClient, Task> AddItem(int count) =>
+        async client => Assert.Equal(count, await new TypedClient(client).SendAsync(new Count()));
 
     private void Use(IStateMachine machine)
     {
         var file = new MachineFile(Data);
         file.Require(machine);
-        file.Record(machine, configured: null);
+        file.Record(machine);
     }
 
     /// <summary>A word that begins with @ is a path in the test's folder.</summary>
@@ -111,13 +146,17 @@ public sealed class MachineNameTests : IDisposable
     private async Task KeygenAsync(string options = "") =>
         (await InProcess.RunAsync(Words($"keygen --replicas 1 --base-port {FreePorts.BasePort(1)} --out @ {options}"))).Succeeded();
 
-    private async Task StartAndStopAsync(IStateMachine machine)
+    private async Task StartAndStopAsync(IStateMachine machine, Func<IHotStuffClient, Task>? use = null)
     {
         var genesis = Genesis.Load(_directory.File("genesis.json"));
         using var signer = ReplicaKeyFile.Load(_directory.File("replica-0.key"), genesis);
         var settings = NodeSettings.From(ConfigurationFactory
             .ParseString("hotstuff { durability = os, ops.enabled = off, log-level = off }").WithFallback(NodeConfiguration.Reference));
-        await (await ReplicaNode.StartAsync(settings with { DataDirectory = Data }, genesis, signer, machine)).StopAsync();
+        await using var node = await ReplicaNode.StartAsync(settings with { DataDirectory = Data }, genesis, signer, machine);
+        if (use is null)
+            return;
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis });
+        await use(client).Soon();
     }
 
     public sealed record Count : ICommand<int>;
@@ -126,7 +165,7 @@ public sealed class MachineNameTests : IDisposable
     {
         private readonly Table<int, int> _items = new("items");
 
-        public int Apply(Count command) => _items.Count;
+        public int Apply(Count command) => _items[_items.Count] = _items.Count + 1;
     }
 
     public sealed class RenamedShop : Shop;

@@ -52,14 +52,21 @@ internal sealed class MachineFile
         + $": use {(_lines is [_, var type, ..] ? $"the program with {type}" : MachineNames.ProgramOf(expected))}. "
         + $"If the directory is mislabeled, write {actual} to {_path}"));
 
-    /// <summary>Records a state machine that has passed <see cref="Require"/>.</summary>
-    /// <param name="machine">The node's state machine.</param>
-    /// <param name="configured">The setting <c>hotstuff.machine</c>.</param>
-    public void Record(IStateMachine machine, string? configured)
+    /// <summary>The error for data without a name that another state machine has written.</summary>
+    public ConfigurationProblemException Foreign(string actual, bool isTyped) => new(PlainText.Of(
+        $"{_directory} has data, but no table of the state machine '{actual}': use "
+        + (isTyped ? "the typed service" : $"{MachineNames.ProgramOf(MachineNames.KeyValue)}, or the StoredStateMachine")
+        + $" that wrote it. If this program is the right one, write {actual} to {_path}"));
+
+    public string Doubt(string actual) =>
+        $"{_directory} may belong to another state machine than '{actual}': its state is empty, or looks like another's. "
+        + $"Stop this program if it is the wrong one, and otherwise write {actual} to {_path}";
+
+    /// <summary>Records the state machine to which the data is known to belong.</summary>
+    public void Record(IStateMachine machine)
     {
         var (name, type) = (machine.StateMachineName, machine.GetType());
-        // hotstuff node falls back to the key-value store. Recording that guess could lock out the program that wrote the data.
-        if ((IsUnknown && name is MachineNames.KeyValue && configured is null) || !MachineNames.Fits(Name, name))
+        if (!MachineNames.Fits(Name, name))
             return;
         Write(MachineNames.IsBuiltIn(name)
             ? [name]

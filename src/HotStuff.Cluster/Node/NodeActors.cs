@@ -69,6 +69,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
         var state = CreateState(stateMachine);
         _backend = OpenBackend(state);
+        opened.Unnamed?.Load(_backend, _store.CommittedHeight);
         _traces = CommandTraces.Create(settings.Traces, opened.Self, Time);
         if (stateMachine is IExplainedMachine { Labels: { } labels })
             Counters.Requests = new RequestCounters(labels);
@@ -257,6 +258,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Chain = genesis.ChainId,
             State = state,
             Backend = _backend,
+            Unnamed = opened.Unnamed,
             Height = _executed,
             Checksums = Checksums,
             Store = _store,

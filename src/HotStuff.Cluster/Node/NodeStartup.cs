@@ -37,7 +37,7 @@ internal static class NodeStartup
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             var known = new KnownEpochs(genesis, store.Handovers);
             EpochRules.RequireMachine(known.Chain.Latest.Limits, name);
-            machineFile?.Record(stateMachine, settings.Machine);
+            var unnamed = NameDirectory(machineFile, stateMachine, known.Chain.Latest.Limits, settings);
             store = environment.OpenArchive(settings, genesis, store, known) ?? store;
             StoredHistory.Reconcile(store, known.Chain);
             var epochs = NodeEpochs.Open(
@@ -54,7 +54,7 @@ internal static class NodeStartup
             NodeOwners.Set(system, genesis.NamesIn(epochs.Current));
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
-            return new OpenedNode(signer.Replica, store, epochs, system, recorder);
+            return new OpenedNode(signer.Replica, store, epochs, system, recorder) { Unnamed = unnamed };
         }
         catch
         {
@@ -71,6 +71,15 @@ internal static class NodeStartup
         && epochs.HasResponseQuota
             ? settings with { State = settings.State with { IsOnDisk = true } }
             : settings;
+
+    /// <summary>Records the state machine, unless the data may be another's. Returns the check of such data, if one is possible.</summary>
+    private static UnnamedData? NameDirectory(MachineFile? file, IStateMachine machine, ProtocolLimits limits, NodeSettings settings)
+    {
+        if (file is { IsUnknown: true } && limits.StateMachine != machine.StateMachineName)
+            return MachineViews.Of(machine).Origin is null ? null : new UnnamedData(file, machine, settings);
+        file?.Record(machine);
+        return null;
+    }
 
     private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
     {

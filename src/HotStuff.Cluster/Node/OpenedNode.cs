@@ -12,6 +12,9 @@ internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpoch
 
     public HostRuntime Runtime => Environment.Runtime;
 
+    /// <summary>Null unless the state must show whether the data directory belongs to the node's state machine.</summary>
+    public UnnamedData? Unnamed { get; init; }
+
     /// <summary>Null if the node keeps no archive.</summary>
     public ArchivedStore? Archive => Store as ArchivedStore;
 

@@ -13,6 +13,16 @@ internal class EntryViews(IStateMachine machine, EntryStore store) : MachineView
         : rows.Index is not null ? throw NoIndex(rows, [])
         : rows.Within(ListedRange.All, Shown.BytesOf, key => [.. key, 0]).List(store.Entries, paging, Describe);
 
+    /// <summary>Whether the entries have the clock that every typed service stores (docs/internals/typed-encoding.md).</summary>
+    public static bool LooksTyped(IEntries entries) => entries.TryGet("\0c"u8, out _);
+
+    public static bool HasKeyFrom(IEntries entries, ReadOnlySpan<byte> first)
+    {
+        using var cursor = entries.OpenCursor();
+        cursor.Seek(first);
+        return cursor.IsValid;
+    }
+
     private static JsonObject Describe(byte[] key, Excerpt value) =>
         Shown.Marked(new JsonObject { ["key"] = Shown.Text(key), ["row"] = Shown.Text(value.Bytes) }, value);
 }

@@ -6,6 +6,10 @@ namespace HotStuff.StateMachine;
 /// <summary>Decodes the commands of the key-value store. <see cref="KeyValueCommand"/> describes their encoding.</summary>
 internal sealed class KeyValueViews(KeyValueStore store) : EntryViews(store, ((IStoredMachine)store).Store)
 {
+    // A client can put any key, so no state is foreign for certain.
+    public override StateOrigin? Origin =>
+        ChargedStore!.Entries is var entries && HasKeyFrom(entries, []) && !LooksTyped(entries) ? StateOrigin.Own : StateOrigin.Uncertain;
+
     public override (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => command switch
     {
         [] => ("noop", null),

@@ -29,6 +29,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The names of the tables that the application declares. It reads no state.</summary>
     public virtual IEnumerable<string> DeclaredTables => [];
 
+    /// <summary>Whether this state machine has written the current state; null if it can never tell.</summary>
+    public virtual StateOrigin? Origin => null;
+
     /// <summary>The entries, if the state machine enforces the storage quota.</summary>
     public EntryStore? ChargedStore =>
         machine is KeyValueStore or EventStore or IInspectedMachine ? (machine as IStoredMachine)?.Store : null;
@@ -70,6 +73,16 @@ internal class MachineViews(IStateMachine machine)
 
     private InspectionException Lacks(string view, string kinds) =>
         new($"{machine.GetType().Name} has no {view} that can be inspected: that needs {kinds}");
+}
+
+/// <summary>What a state shows of the state machine that wrote it.</summary>
+internal enum StateOrigin
+{
+    Uncertain,
+    Own,
+
+    /// <summary>No commands could have led this state machine to the state, so no client can cause this verdict.</summary>
+    Foreign,
 }
 
 /// <summary>A command that no client has sent. Its kind is <c>timer</c>, or <c>version</c> for the start of a version.</summary>

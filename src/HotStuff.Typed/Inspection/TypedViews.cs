@@ -17,6 +17,11 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 
     public override IEnumerable<string> DeclaredTables => AllTables.Select(table => table.Name);
 
+    // A table keeps its count once it has had a row. Only the keys of tables start with another byte than 0.
+    public override StateOrigin? Origin => AllTables.Any(table => store.Entries.TryGet(table.CountKey, out _)) ? StateOrigin.Own
+        : EntryViews.HasKeyFrom(store.Entries, [1]) ? StateOrigin.Foreign
+        : StateOrigin.Uncertain;
+
     private IEnumerable<ITable> AllTables => machine.Declarations.Tables.Select(declared => declared.Table);
 
     public override IReadOnlyList<TableSize> Tables() =>

@@ -30,7 +30,7 @@ services:
     entrypoint: ["/bin/sh", "-ec"]
     command:
       - |
-        test -f keys/genesis.json || hotstuff keygen --replicas 4 --out keys --hosts replica-0,replica-1,replica-2,replica-3
+        test -f keys/genesis.json || hotstuff keygen --machine typed --replicas 4 --out keys --hosts replica-0,replica-1,replica-2,replica-3
         test -s keys/http.token || (umask 077 && head -c 24 /dev/urandom | base64 > keys/http.token)
         for i in 0 1 2 3; do
           test ! -f keys/replica-$$i.key || mv keys/replica-$$i.key key-$$i/replica.key

@@ -16,6 +16,9 @@ internal sealed record ExecutorSetup
 
     public required IStateBackend Backend { get; init; }
 
+    /// <summary>If present, it has already started the backend.</summary>
+    public UnnamedData? Unnamed { get; init; }
+
     /// <summary>Publishes the executed height to other threads.</summary>
     public required ExecutedHeight Height { get; init; }
 

@@ -21,9 +21,11 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
     public void Start(Height committed)
     {
-        setup.Backend.Start(committed);
+        if (setup.Unnamed is null)
+            setup.Backend.Start(committed);
         if (!TryReplay(committed))
             MarkMissing();
+        setup.Unnamed?.Conclude(setup.Backend, log);
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>

@@ -28,7 +28,7 @@ internal sealed class MemberAssembleCommand : HostCommand
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain settlement"];
+        ["hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain shared --machine kv"];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
