@@ -30,6 +30,29 @@ public sealed class DiskCostTests
     }
 
     [Fact]
+    public void Inserts_under_a_quota_soon_read_nothing_while_all_old_and_new_keys_are_still_found()
+    {
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged with { StorageQuota = 1 << 30 });
+        Fill(replica, keys: 3_000, bytes: 1_000);
+        replica.Start(isOnDisk: true);
+        List<int> reads = [];
+
+        for (var first = 3_000; first < 6_000; first += 500)
+        {
+            var count = 0;
+            replica.Disk.Reads = _ => count++;
+            replica.Commit(Enumerable.Range(first, 500).Select(key => KeyValueCommand.Put(BitConverter.GetBytes(key), [])));
+            reads.Add(count);
+            var entries = replica.State.Stored!.Store.Entries;
+            // The first check meets an incomplete filter. Further ones would interrupt the inserts, and so the building of the filter.
+            if (first is 3_000 or 5_500)
+                Assert.All(Enumerable.Range(0, first + 500), key => Assert.True(entries.TryGet(BitConverter.GetBytes(key), out _)));
+        }
+
+        Assert.Equal(0, reads[^1]);
+    }
+
+    [Fact]
     public void Prefetching_pauses_while_commands_find_nothing()
     {
         using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
@@ -73,7 +96,7 @@ public sealed class DiskCostTests
     private static void Fill(StateReplica replica, int keys, int bytes)
     {
         replica.Start(isOnDisk: true);
-        foreach (var some in Enumerable.Range(0, keys).Chunk(1_000))
+        foreach (var some in Enumerable.Range(0, keys).Chunk(400))
             replica.Commit(some.Select(key => KeyValueCommand.Put(BitConverter.GetBytes(key), new byte[bytes])).Concat(Gets(some[0], some.Length)));
         replica.Checkpoint();
     }

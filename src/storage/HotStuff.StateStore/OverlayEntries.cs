@@ -16,6 +16,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     private readonly EmptyRanges _deleted = new();
     private readonly RecentReads _recent = new(database);
     private Overlay _open = new();
+    private KeyFilter? _filter;
     private long _seeks;
     private ExceptionDispatchInfo? _failure;
 
@@ -35,6 +36,9 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
+        value = [];
+        if (_filter?.RulesOut(key) == true)
+            return false;
         for (var i = _frozen.Count; i >= 0; i--)
         {
             var overlay = i == _frozen.Count ? _open : _frozen[i];
@@ -55,7 +59,11 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         }
     }
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _open.Changes.Put(key, value);
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        _filter?.Add(key);
+        _open.Changes.Put(key, value);
+    }
 
     public void Delete(ReadOnlySpan<byte> key) => _open.Changes.PutRemoval(key);
 
@@ -66,6 +74,9 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
             cursor = overlay.OpenCursorOver(cursor);
         return _open.OpenCursorOver(cursor);
     }
+
+    /// <summary>Begins or continues to build a <see cref="KeyFilter"/>. Each command pays for a step that takes about one read.</summary>
+    public void BuildFilter(int commands) => (_filter ??= new KeyFilter()).Scan(this, (long)commands * Page.MaxBytes);
 
     public void ThrowIfFailed() => _failure?.Throw();
 

@@ -143,6 +143,8 @@ internal sealed class StoredState : IStateBackend
         _completed = block;
         if (!block.IsEmpty)
             _pace.NoteCommands();
+        if (_entries.ReadsBeforeWrites && !block.IsEmpty && _live is OverlayEntries { FindsNothing: true } inserted)
+            inserted.BuildFilter(block.CommandCount);
         _readAhead?.IsPaused = _live is OverlayEntries { FindsNothing: true };
         _readAhead?.Follow(block.Height);
         if (IsPaged)

@@ -34,7 +34,7 @@ internal sealed class BoundsCheck
     public long Bytes => _bytes.Values.Sum();
 
     /// <summary>The part of <see cref="Bytes"/> that is results kept for retries, or the state writer's copy of them.</summary>
-    public long ResultBytes => _bytes.GetValueOrDefault("SegmentResults.Encoded") + _bytes.GetValueOrDefault("StateWriter._progress");
+    public long ResultBytes => _bytes.GetValueOrDefault("SegmentResults.Encoded") + _bytes.GetValueOrDefault("StateWriter._part");
 
     /// <summary>The fields that hold most of <see cref="Bytes"/>.</summary>
     public string Largest => string.Join(", ", _bytes.OrderByDescending(held => held.Value).Take(3).Select(held => $"{held}"));
