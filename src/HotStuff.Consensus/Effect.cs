@@ -182,6 +182,9 @@ public enum TimerKind
 
     /// <summary>Ends a proposal's wait for batches that are being disseminated.</summary>
     Lanes,
+
+    /// <summary>Ends the leader's wait for more commands.</summary>
+    Batch,
 }
 
 /// <summary>Timer identity. Epoch and view reveal stale ticks.</summary>

@@ -9,6 +9,17 @@ public sealed partial class Replica
     internal Disseminator Disseminate(LaneContext context, long firstNumber) =>
         _lanes = _forwarding.Lanes = new Disseminator(context, _options, _mempool, firstNumber);
 
+    /// <inheritdoc cref="BlockBatching.ViewLength"/>
+    internal void SetViewLength(TimeSpan? length) => _batching.ViewLength = length;
+
+    /// <summary>
+    /// Commands are never held after a timeout, at the end of an epoch, or while others wait for their lanes. The one-round protocol never
+    /// holds them, because the wait could exceed the shortened timeout of a leader that has failed before.
+    /// </summary>
+    private bool HoldsBack(ImmutableArray<CommandSegment> ready, QuorumCertificate justify, Block parent) =>
+        _rules.ViewOpenedBy(justify) == _pacemaker.View && !IsTakeover && _change is null && !_awaitsLanes && !_rules.CommitsInOneRound
+        && _batching.Holds(_pacemaker.View, parent, ready);
+
     /// <summary>
     /// The votes for an empty block bring new watermarks. After many empty blocks in a row, each further one waits for Delta, to save CPU
     /// time.

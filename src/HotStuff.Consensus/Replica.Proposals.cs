@@ -32,6 +32,8 @@ public sealed partial class Replica
             return;
 
         var segments = PickCommands(parent);
+        if (HoldsBack(segments, justify, parent))
+            segments = [];
         if (segments.IsEmpty && !_recovery.IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))
             return;
         if (_rules.ViewOpenedBy(justify) != view && (_rules.WaitsAfterTimeout || MayBeCertified(view.Previous))

@@ -30,6 +30,7 @@ public sealed partial class Replica
     private readonly Outbox _outbox;
     private readonly BlockClock _clock;
     private readonly Forwarding _forwarding;
+    private readonly BlockBatching _batching;
     private readonly SalvageRules _salvage;
     private readonly Recovery _recovery;
     private readonly OneRoundViewChange _oneRound;
@@ -124,6 +125,7 @@ public sealed partial class Replica
         _outbox = new Outbox(committee, _safety, _pacemaker, recovered.Record);
         _clock = new BlockClock(committee, options, _safety, _tree);
         _forwarding = new Forwarding(committee, _self, options, _mempool, _tree, _pacemaker, _outbox);
+        _batching = new BlockBatching(options, _tree, _outbox);
         _salvage = new SalvageRules(rules, _safety, _tree);
         _recovery = new Recovery(committee, _self, rules, options.Pacemaker, _safety, _salvage, _outbox, recovered);
         _oneRound = new OneRoundViewChange(
@@ -319,6 +321,9 @@ public sealed partial class Replica
                 break;
             case TimerKind.Delta when timer.View == _pacemaker.View:
                 _deltaExpiredView = timer.View;
+                break;
+            case TimerKind.Batch when timer.View == _pacemaker.View:
+                _batching.EndWait(timer.View);
                 break;
             case TimerKind.PassOn:
                 OnForwardTimer();

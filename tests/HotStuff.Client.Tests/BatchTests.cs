@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -36,26 +35,6 @@ public abstract class BatchTests(bool isSigned)
         Assert.Equal(10_000, sink.Outcomes.Select(outcome => outcome.Index).Distinct().Count());
         Assert.InRange(sink.Batches, 1, 1_000);
         Assert.False(sink.WasReentered);
-    }
-
-    [Fact]
-    public async Task The_commands_of_a_busy_client_linger_and_share_a_batch()
-    {
-        var time = new ManualTime();
-        await using var cluster = await StartAsync();
-        await using var client = await cluster.ConnectToAllAsync(options => options with { TimeProvider = time });
-        cluster.Replicas.ForEach(replica => replica.Replies = false);
-        await client.SubmitManyAsync(Commands(0, CommandBatcher.MaxWithoutLinger), new Sink());
-
-        for (var i = 0; i < 3; i++)
-        {
-            _ = client.SubmitAsync(new byte[1]).AsTask();
-            await client.StatusAsync(includeDigest: false, Eventually.Deadline).Soon();
-        }
-
-        Assert.Equal(1, client.Statistics.SegmentsSent);
-        time.Advance(CommandBatcher.Linger);
-        Assert.Equal(2, client.Statistics.SegmentsSent);
     }
 
     [Fact]

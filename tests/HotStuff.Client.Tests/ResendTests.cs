@@ -64,7 +64,6 @@ public abstract class ResendTests(bool isSigned)
         while (submitted.Count < 10)
         {
             submitted.Add(client.SubmitAsync(Command).AsTask());
-            time.Advance(Sessions.CommandBatcher.Linger);
             await Eventually.Holds(() => cluster[0].Received.Count == submitted.Count, "a batch of its own");
         }
 

@@ -8,10 +8,25 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
 {
     private const string Mempool = "src/HotStuff.Consensus/Commands/Mempool.cs";
     private const string Selection = "src/HotStuff.Consensus/Commands/BlockSelection.cs";
+    private const string Batching = "src/HotStuff.Consensus/Commands/BlockBatching.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
 
     internal static readonly Mutant[] Mutants =
     [
+        new(
+            "a leader waits for commands without a deadline",
+            Batching,
+            "if (_expiredView == view || ",
+            "if (",
+            ["trickle after a burst"],
+            ["EventualCommit"]),
+        new(
+            "each arrival restarts the leader's wait for commands",
+            Batching,
+            "if (_startedView != view)",
+            "if (true)",
+            ["trickle after a burst"],
+            ["EventualCommit"]),
         new(
             "the mempool is unbounded",
             Mempool,

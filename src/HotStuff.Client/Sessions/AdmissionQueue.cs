@@ -41,9 +41,10 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
         return submission;
     }
 
-    /// <summary>Passes waiting commands to the batcher until the window is full.</summary>
+    /// <summary>Sends waiting commands until the window is full. They have waited already, so their batch does not linger.</summary>
     public void Admit()
     {
+        var first = window.Next;
         while (!IsPaused && _waiting.TryPeek(out var submission))
         {
             var isCanceled = submission.Owner is TaskCompletionSource<CommandResult> { Task.IsCompleted: true };
@@ -55,10 +56,13 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
             }
 
             if (!isUnwanted && submission.Admitted < submission.Commands.Length)
-                return;
+                break;
             _waiting.Dequeue();
             submission.Done.TrySetResult();
         }
+
+        if (window.Next != first)
+            batcher.Flush();
     }
 
     /// <summary>Fails the commands of SubmitAsync that exceeded the overall timeout. SubmitManyAsync waits until canceled.</summary>

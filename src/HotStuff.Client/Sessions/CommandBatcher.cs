@@ -8,19 +8,15 @@ namespace HotStuff.Client.Sessions;
 internal sealed class CommandBatcher(
     ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
 {
-    /// <summary>With more commands in flight, further ones are likely to arrive during the linger.</summary>
-    public const int MaxWithoutLinger = 8;
-
-    /// <summary>How long a busy client's batch waits for more commands. Every replica verifies one signature per batch.</summary>
-    public static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(1);
-
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly TraceSender _traces = new(links, options.TimeProvider);
+    private readonly LingerPolicy _policy = new(options.TimeProvider);
     private volatile ClientIdentity? _identity;
     private SegmentBuilder? _builder;
     private ITimer? _linger;
     private bool _isOpen;
     private bool _isFlushScheduled;
+    private bool _isLingering;
 
     /// <summary>The identity of the current session; null before the first session.</summary>
     public ClientIdentity? Identity => _identity;
@@ -72,21 +68,32 @@ internal sealed class CommandBatcher(
         sender.SendNew();
     }
 
-    /// <summary>Flushes on the thread pool, or after the linger. Commands that arrive until then share the batch.</summary>
+    /// <summary>Sends the current batch when the <see cref="LingerPolicy"/> says so. Further commands do not restart its wait.</summary>
+    public void FlushWhenDue()
+    {
+        sender.SendNew();
+        if (_builder is not { Count: > 0 })
+            return;
+        var linger = window.Room > 0 ? _policy.LingerOf(_builder.Count, window.InFlight) : TimeSpan.Zero;
+        if (linger > TimeSpan.Zero)
+            Linger(linger);
+        else if (window.IsAlone)
+            Flush();
+        else
+            ScheduleFlush();
+    }
+
+    /// <summary>Flushes on the thread pool. Commands that arrive until then share the batch.</summary>
     public void ScheduleFlush()
     {
         if (_isFlushScheduled)
             return;
         _isFlushScheduled = true;
-        if (window.Next - window.Oldest <= MaxWithoutLinger)
-        {
-            options.Runtime.Queue(this);
-            return;
-        }
-
-        _linger ??= _time.CreateTimer(_ => Execute(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _linger.Change(Linger, Timeout.InfiniteTimeSpan);
+        options.Runtime.Queue(this);
     }
+
+    /// <summary>Notes that some of <paramref name="inFlight"/> commands got their results.</summary>
+    public void NoteAnswered(int inFlight) => _policy.NoteAnswered(inFlight, sender.MinLatency);
 
     /// <summary>Fails all commands in flight, including those of the current batch, and stops their retries.</summary>
     public void FailAll(ClientFailure failure, Deliveries deliveries)
@@ -107,10 +114,23 @@ internal sealed class CommandBatcher(
         }
     }
 
+    private void Linger(TimeSpan linger)
+    {
+        if (_isLingering)
+            return;
+        _isLingering = true;
+        _linger ??= _time.CreateTimer(_ => Execute(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _linger.Change(linger, Timeout.InfiniteTimeSpan);
+    }
+
     private void SealBatch()
     {
         var segment = _builder!.Take(_time.GetTimestamp());
         window.Attach(segment);
         sender.Add(segment);
+        _policy.NoteSent();
+        if (_isLingering)
+            _linger!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _isLingering = false;
     }
 }

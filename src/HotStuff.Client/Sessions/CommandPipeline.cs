@@ -140,11 +140,7 @@ internal sealed class CommandPipeline : IDisposable
                 return ValueTask.FromException<CommandResult>(failure);
             _sessions.RenewIfIdle();
             _admission.Add(command, completion);
-            // A single command is sent at once; concurrent commands are batched.
-            if (_window.IsAlone)
-                _batcher.Flush();
-            else
-                _batcher.ScheduleFlush();
+            _batcher.FlushWhenDue();
         }
 
         return cancellation.CanBeCanceled ? new(WaitAsync(completion, cancellation)) : new(completion.Task);
@@ -252,7 +248,6 @@ internal sealed class CommandPipeline : IDisposable
                 SignAgain(segment, position, WireValues.Height(rejected.Height));
             else
                 CountRejection(segment, position, deliveries);
-            _batcher.Flush();
         }
 
         deliveries.Flush(_delivering);
@@ -272,7 +267,6 @@ internal sealed class CommandPipeline : IDisposable
 
             _admission.AbandonTimedOut(deliveries);
             _admission.Admit();
-            _batcher.Flush();
             _sender.SendDue();
         }
 
@@ -363,7 +357,6 @@ internal sealed class CommandPipeline : IDisposable
                 return;
             _sessions.Renew(deliveries);
             _admission.Admit();
-            _batcher.Flush();
         }
 
         deliveries.Flush(_delivering);
@@ -462,6 +455,7 @@ internal sealed class CommandPipeline : IDisposable
             if (identity != _batcher.Identity || current != _links.Current)
                 return;
 
+            var inFlight = _window.InFlight;
             _repliesCounted++;
             _sessions.RecordUse(received);
             _links.Suggest(link.Replica, replies.HasNextProposer ? replies.NextProposer : null);
@@ -470,10 +464,11 @@ internal sealed class CommandPipeline : IDisposable
             for (var i = 0; i < batch.Length; i++)
                 _window.Vote(position, batch[i], deliveries, signed, i);
 
+            if (_window.InFlight < inFlight)
+                _batcher.NoteAnswered(inFlight);
             if (_window.IsSpent && Format.ExpiresSessions)
                 _sessions.Renew(deliveries);
             _admission.Admit();
-            _batcher.Flush();
         }
 
         deliveries.Flush(_delivering);

@@ -37,6 +37,9 @@ internal sealed class CommandWindow(int capacity, int needed)
     /// </summary>
     public int Room => Math.Max(0, Math.Min(capacity - _undecided, MaxSpan - (int)(Next - Oldest)));
 
+    /// <summary>The number of undecided commands.</summary>
+    public int InFlight => _undecided;
+
     public bool IsEmpty => Next == Oldest;
 
     public bool IsAlone => Next - Oldest <= 1;

@@ -72,7 +72,6 @@ internal sealed class GrantPresenter(
             window.GrantDenial = denial;
             admission.IsPaused = false;
             admission.Admit();
-            batcher.Flush();
         }
     }
 }

@@ -18,6 +18,9 @@ internal sealed class RetryTimer(ClientOptions options)
     private readonly Queue<TimeSpan> _latencies = new();
     private long _minLatencyTicks;
 
+    /// <summary>The minimum of the recent latencies; zero before the first.</summary>
+    public TimeSpan MinLatency => TimeSpan.FromTicks(Volatile.Read(ref _minLatencyTicks));
+
     public void RecordLatency(TimeSpan latency)
     {
         lock (_lock)
@@ -33,7 +36,7 @@ internal sealed class RetryTimer(ClientOptions options)
     public TimeSpan TimeoutAfter(int timeouts)
     {
         // However slow the chain was, a request is retried before its caller gives up.
-        var adapted = Math.Min(LatenciesInTimeout * Volatile.Read(ref _minLatencyTicks), options.OverallTimeout.Ticks / 2);
+        var adapted = Math.Min(LatenciesInTimeout * MinLatency.Ticks, options.OverallTimeout.Ticks / 2);
         var first = Math.Max(_resendAfter.Ticks, adapted);
         var max = Math.Max(MaxBackoff * _resendAfter.Ticks, first);
         return TimeSpan.FromTicks((long)Math.Min(first * Math.Pow(2, timeouts), max));

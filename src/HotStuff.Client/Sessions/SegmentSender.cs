@@ -27,6 +27,9 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
 
     public long Resends { get; private set; }
 
+    /// <inheritdoc cref="RetryTimer.MinLatency"/>
+    public TimeSpan MinLatency => _timer.MinLatency;
+
     public ClientIdentity? Identity { get; set; }
 
     private IEnumerable<PendingSegment> Unanswered => _pending.Where(segment => segment.Undecided > 0);

@@ -143,7 +143,6 @@ internal sealed class SessionLifecycle(
         if (isOver)
             BeginNext();
         admission.Admit();
-        batcher.Flush();
         return isOver ? Begun : Task.CompletedTask;
     }
 

@@ -21,6 +21,9 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     /// <summary>The stretched base timeout, or the last view's if that was longer.</summary>
     public TimeSpan Timeout => Stretch(_last > settings.BaseTimeout ? _last : settings.BaseTimeout);
 
+    /// <summary>The lower quartile, which leaves out views whose leaders waited for commands; null without enough samples.</summary>
+    public TimeSpan? Short { get; private set; }
+
     /// <summary>Observes an effect, and returns it with a stretched duration if it starts a timer.</summary>
     public Effect Follow(Effect effect, TimeSpan now)
     {
@@ -38,9 +41,9 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
                 break;
         }
 
-        // Two timers are not stretched: the recovery timeout is the operator's bound on network delay, and waits for lanes are already
-        // stretched.
-        if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes) } start)
+        // Three timers are not stretched: the recovery timeout is the operator's bound on network delay, and the waits for lanes and
+        // for commands already follow the view length.
+        if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes or TimerKind.Batch) } start)
             return effect;
         // The Delta and fetch timers wait for a message in flight, so they last at least one typical view, which is about one round trip.
         var min = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
@@ -60,6 +63,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         _lengths.AsSpan(0, sorted.Length).CopyTo(sorted);
         sorted.Sort();
         _median = sorted[sorted.Length / 2];
+        Short = sorted[sorted.Length / 4];
         _factor = Math.Max(1, viewsInTimeout * _median / settings.BaseTimeout);
     }
 }

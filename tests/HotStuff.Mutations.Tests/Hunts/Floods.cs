@@ -19,6 +19,7 @@ internal static class Floods
         ["captured command"] = Capture,
         ["command as large as a block"] = LargeCommand,
         ["command for one alone"] = OneAlone,
+        ["trickle after a burst"] = Trickle,
     };
 
     private static void Room()
@@ -77,6 +78,31 @@ internal static class Floods
         arena.Run(Arena.Second);
         if (victim.State.CommandsExecuted < 2)
             throw new InvariantBrokenException("EventualCommit", $"{victim.Id} knows of a command that no leader knows");
+    }
+
+    /// <summary>A client makes the leader wait for its next batch and never sends it, while other commands keep arriving.</summary>
+    private static void Trickle()
+    {
+        var arena = new Arena(DefaultProtocol);
+        arena.Cluster.Start();
+        // Leaders wait only once they have measured some views.
+        for (var i = 0; i < 10; i++)
+        {
+            arena.Submit();
+            arena.RequireCommit(Arena.Second);
+        }
+
+        var state = arena.Cluster.Replicas[0].State;
+        arena.Cluster.Submit(Flooder, EmptyCommands(100, 50));
+        arena.Cluster.RunUntil(() => state.CommandsExecuted == 60, Arena.Second);
+        for (var i = 1; i <= 15; i++)
+        {
+            arena.Cluster.Submit(Flooder, EmptyCommands(100 + i, 1));
+            arena.Run(Arena.Ms(2));
+        }
+
+        if (state.CommandsExecuted <= 60)
+            throw new InvariantBrokenException("EventualCommit", "the leader has waited for commands for half a view timeout");
     }
 
     /// <summary>A mempool that the flooder's commands fill completely, or almost.</summary>

@@ -8,6 +8,8 @@ internal abstract class Workload(NodeWorld world)
 {
     // The requests in a row that each client must get answered after the faults.
     private const int AnswersAfterFaults = 2;
+    private const int CrowdCallers = 32;
+    private const int CrowdRounds = 6;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(3);
@@ -61,6 +63,12 @@ internal abstract class Workload(NodeWorld world)
 
         if (world.Plan.HasAuthorities)
             new Tenant(world, this).Start();
+        if (world.Plan.HasCrowd && world.Plan.Limits.ClientWindow >= CrowdCallers)
+        {
+            var crowd = NewClient("crowd");
+            crowd = new SimulatedClient(crowd.Process, crowd.Options with { MaxOutstanding = 2 * CrowdCallers }, LongPause);
+            world.Await("the crowd to be served", crowd.Process, () => CrowdAsync(crowd));
+        }
     }
 
     /// <summary>Kills the clients in the middle of their requests, and checks what they have seen, before that history is lost.</summary>
@@ -138,6 +146,19 @@ internal abstract class Workload(NodeWorld world)
                 await process.Delay(Pause);
             }
         }
+    }
+
+    private async Task CrowdAsync(SimulatedClient crowd)
+    {
+        await crowd.Process.Delay(crowd.Dice.Between(TimeSpan.Zero, world.Plan.Healed / 2));
+        await Task.WhenAll(Enumerable.Range(0, CrowdCallers).Select(async _ =>
+        {
+            for (var round = 0; round < CrowdRounds; round++)
+            {
+                await TryAsync(() => crowd.Raw.SubmitAsync(Garbage([], crowd.Process)).AsTask());
+                await crowd.Process.Delay(crowd.Dice.Between(TimeSpan.Zero, world.Plan.Latency));
+            }
+        }));
     }
 
     private async Task UseAsync(SimulatedClient client)

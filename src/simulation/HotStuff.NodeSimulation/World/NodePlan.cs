@@ -63,6 +63,9 @@ internal sealed record NodePlan
     /// <summary>Whether an operator looks at the replicas, as the live page and <c>pbm</c> do.</summary>
     public required bool IsWatched { get; init; }
 
+    /// <summary>Whether one client has so many callers that it and the leaders wait for their next commands.</summary>
+    public bool HasCrowd { get; init; }
+
     /// <summary>When the last temporary fault has ended. Byzantine replicas and clients go on.</summary>
     public required TimeSpan Healed { get; init; }
 
@@ -139,7 +142,9 @@ internal sealed record NodePlan
             LosesAddresses = dice.Chance(400),
             Survivors = spec.Service is null && dice.Chance(700) ? (Survivors)dice.Between(1, (int)Survivors.All) : Survivors.None,
         };
-        return plan.HasAuthorities && dice.Chance(500) ? plan with { Tactics = plan.Tactics | Tactics.Takeover } : plan;
+        if (plan.HasAuthorities && dice.Chance(500))
+            plan = plan with { Tactics = plan.Tactics | Tactics.Takeover };
+        return plan with { HasCrowd = spec.Service is null && NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(300) };
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Defaults with
