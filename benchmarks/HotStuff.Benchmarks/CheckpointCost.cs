@@ -30,6 +30,7 @@ internal sealed class CheckpointCost : IDisposable
     private readonly StoredState _stored;
     private readonly IStateMachine _machine;
     private readonly ArrayBufferWriter<byte> _result = new();
+    private readonly BusyClientIds _ids = new();
     private DateTimeOffset _time = DateTimeOffset.UtcNow;
 
     private CheckpointCost(IStateMachine machine, bool isPaged)
@@ -87,7 +88,7 @@ internal sealed class CheckpointCost : IDisposable
 
     private byte[] Encode(ICommand<Lot> command) => Envelope.Command(
         RequestKind.Command,
-        Guid.CreateVersion7(_time).ToByteArray(bigEndian: true),
+        _ids.Next(),
         _time.AddSeconds(30).ToUnixTimeMilliseconds(),
         Envelope.Call(command, TypedJson.Latest));
 

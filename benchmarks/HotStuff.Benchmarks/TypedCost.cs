@@ -9,7 +9,7 @@ namespace HotStuff.Benchmarks;
 
 /// <summary>
 /// <c>typed</c>: a replica's CPU time for a typed command that changes one of 10,000 rows, alternating with an increment in the key-value store.
-/// Time advances as at 5,000 commands/s, so after the first rounds each command also drops an old response and an old change.
+/// Time advances as at 5,000 commands/s, so after the first rounds each command also drops an old change.
 /// </summary>
 internal static class TypedCost
 {
@@ -20,7 +20,7 @@ internal static class TypedCost
     public static int Run()
     {
         var (typed, bytes) = (new Sums(), new KeyValueStore());
-        var start = DateTimeOffset.UtcNow;
+        var (start, ids) = (DateTimeOffset.UtcNow, new BusyClientIds());
         for (var round = 0; round < Rounds; round++)
         {
             var times = Enumerable.Range(round * Commands, Commands).Select(i => start.AddTicks(i * 2_000L)).ToArray();
@@ -30,7 +30,7 @@ internal static class TypedCost
             [
                 .. times.Zip(keys, (time, key) => Envelope.Command(
                     RequestKind.Command,
-                    Guid.CreateVersion7(time).ToByteArray(bigEndian: true),
+                    ids.Next(),
                     time.AddSeconds(30).ToUnixTimeMilliseconds(),
                     Envelope.Call(new Add(key, 1), TypedJson.Latest))),
             ];
