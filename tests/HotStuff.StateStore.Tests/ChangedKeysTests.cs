@@ -5,15 +5,17 @@ namespace HotStuff.StateStore.Tests;
 public sealed class ChangedKeysTests
 {
     [Fact]
-    public void Neighbouring_keys_are_kept_as_ranges_and_scattered_keys_one_by_one()
+    public void Neighbouring_keys_are_kept_as_ranges_and_scattered_keys_one_by_one_until_the_list_fills_up()
     {
         using var directory = new TemporaryDirectory();
         using var database = new RocksDisk(directory.Path, cacheBytes: 8 << 20).Open("live");
-        var changed = new ChangedKeys();
+        var changed = new ChangedKeys { MaxBytes = 4_000 };
 
         Assert.Equal(20, RangesOf(height: 1, step: 1));
         Assert.Equal(256, RangesOf(height: 2, step: 10));
         Assert.Equal(10, RangesOf(height: 3, step: 2));
+        Assert.Equal(256, RangesOf(height: 4, step: 10));
+        Assert.Equal(2, RangesOf(height: 5, step: 10));
 
         int RangesOf(int height, int step)
         {

@@ -89,6 +89,31 @@ public sealed class DiskCostTests
         Assert.Equal(batches, written);
     }
 
+    [Fact]
+    public void An_overlay_reuses_the_memory_of_a_written_one()
+    {
+        using var database = new MemoryDisk().Open("live");
+        var (entries, value) = (new OverlayEntries(database, _ => { }), new byte[50_000]);
+        var allocated = new long[3];
+        for (byte round = 0; round < allocated.Length; round++)
+        {
+            Array.Fill(value, round);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (byte key = 0; key < 200; key++)
+                entries.Put([round, key], value);
+            allocated[round] = GC.GetAllocatedBytesForCurrentThread() - before;
+            using var batch = database.Begin([]);
+            entries.Freeze().WriteTo(batch);
+            entries.DropWritten();
+        }
+
+        Assert.InRange(allocated[^1], 0, allocated[0] / 4);
+        Assert.Equal(600, entries.Count);
+        using var entry = entries.OpenCursor();
+        for (entry.Seek([]); entry.IsValid; entry.Next())
+            Assert.False(entry.Value.ContainsAnyExcept(entry.Key[0]));
+    }
+
     private static IEnumerable<byte[]> Gets(int first, int count) =>
         Enumerable.Range(first, count).Select(key => KeyValueCommand.Get(BitConverter.GetBytes(key)));
 

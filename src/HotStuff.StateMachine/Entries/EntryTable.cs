@@ -76,6 +76,9 @@ internal sealed class EntryTable
         Free(address, record.Length);
     }
 
+    /// <summary>Reuses the memory of a table that is never used again. Only a full garbage collection would free it.</summary>
+    public void TakeMemoryOf(EntryTable finished) => _records.TakeSlabsOf(finished._records);
+
     public void Clear()
     {
         for (var id = 0; Count > 0; id++)

@@ -25,6 +25,9 @@ internal sealed class RecordArena(int lanes)
     // Only a full collection frees a pinned slab. Without reuse, the garbage of a queue would grow as large as the state.
     private const int MaxSpareSlabs = 4;
 
+    // Enough for the changes of one write batch.
+    private const int MaxTakenSlabs = 32;
+
     private readonly int[] _open = [.. Enumerable.Repeat(-1, lanes)];
     private Stack<byte[]>? _spare;
     private Slab[] _slabs = new Slab[1];
@@ -71,6 +74,14 @@ internal sealed class RecordArena(int lanes)
             AddWaste(number, size);
         else if (slab.Live == 0)
             slab.Used = 0;
+    }
+
+    /// <summary>Reuses the slabs of an arena that is never used again.</summary>
+    public void TakeSlabsOf(RecordArena finished)
+    {
+        var slabs = finished._slabs.Take(finished._count).Select(slab => slab.Bytes).Concat(finished._spare ?? []).Concat(_spare ?? []);
+        _spare = new Stack<byte[]>(slabs.Where(slab => slab.Length == MaxSlabBytes).Take(MaxTakenSlabs));
+        (finished._slabs, finished._spare) = ([], null);
     }
 
     /// <summary>Finds the full slab with the most freed bytes, and returns its address and all its records, including freed ones.</summary>

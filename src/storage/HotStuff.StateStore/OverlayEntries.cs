@@ -94,6 +94,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         {
             _deleted.Exclude(written.Changes);
             _recent.Clear();
+            _open.Changes.TakeMemoryOf(written.Changes);
             _frozen.RemoveAt(0);
         }
     }

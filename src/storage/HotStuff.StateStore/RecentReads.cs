@@ -7,10 +7,10 @@ namespace HotStuff.StateStore;
 internal sealed class RecentReads(IEntryDatabase database)
 {
     private const int Slots = 128;
-    private const int SlotBytes = 2048;
+    private const int MaxSlotBytes = 2048;
 
     // A slot holds a key and its value. The value's length is negative if the key is absent.
-    private readonly byte[] _slots = new byte[Slots * SlotBytes];
+    private readonly byte[]?[] _slots = new byte[Slots][];
     private readonly (int Key, int Value)?[] _lengths = new (int, int)?[Slots];
     private byte[] _value = [];
 
@@ -25,7 +25,7 @@ internal sealed class RecentReads(IEntryDatabase database)
     {
         // A collision only costs a read, so the hash needs no random seed, which would keep a simulation from being replayed.
         var number = (int)(Checksum.Append(0, key) % Slots);
-        var slot = _slots.AsSpan(number * SlotBytes, SlotBytes);
+        var slot = _slots[number].AsSpan();
         if (_lengths[number] is { } known && key.SequenceEqual(slot[..known.Key]))
         {
             value = slot.Slice(known.Key, Math.Max(known.Value, 0));
@@ -34,6 +34,8 @@ internal sealed class RecentReads(IEntryDatabase database)
 
         var length = database.Read(key, ref _value);
         value = _value.AsSpan(0, Math.Max(length, 0));
+        if (key.Length + value.Length is <= MaxSlotBytes and var needed && needed > slot.Length)
+            slot = _slots[number] = new byte[needed];
         _lengths[number] = key.TryCopyTo(slot) && value.TryCopyTo(slot[key.Length..]) ? (key.Length, length) : null;
         (Loaded, MissesInARow) = length >= 0 ? (Loaded + 1, 0) : (Loaded, MissesInARow + 1);
         return length >= 0;

@@ -17,13 +17,17 @@ internal sealed class ChangedKeys
     /// <summary>Only incremental snapshots call <see cref="Forget"/>. Without this limit, millions of short batches would add up.</summary>
     public const int MaxBatches = 16_384;
 
-    private const long MaxBytes = 64 * 1024 * 1024;
     private const int KeysPerRange = 128;
 
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
     private Height _since;
     private long _bytes;
+
+    public long MaxBytes { get; init; } = 64 * 1024 * 1024;
+
+    // When the list fills up, wide ranges are better than losing it: it would fill up again during the scan of all entries.
+    private int MaxRangeBytes => KeysPerRange * Page.MaxBytes * (Volatile.Read(ref _bytes) > MaxBytes / 2 ? 64 : 1);
 
     /// <summary>Forgets the changes up to a height.</summary>
     public void Forget(Height upTo)
@@ -131,13 +135,13 @@ internal sealed class ChangedKeys
         private void Note(ReadOnlySpan<byte> key)
         {
             // Beyond the limit, the commit discards all keys.
-            if (_keys.WrittenCount > MaxBytes)
+            if (_keys.WrittenCount > owner.MaxBytes)
                 return;
             WriteRange(_group, key, []);
             if (++_count % KeysPerRange != 0)
                 return;
             var group = _group.WrittenSpan;
-            if (KeyValueFields.TryRead(ref group, out var first) && target.BytesBetween(first, key) <= KeysPerRange * Page.MaxBytes)
+            if (KeyValueFields.TryRead(ref group, out var first) && target.BytesBetween(first, key) <= owner.MaxRangeBytes)
                 WriteRange(_keys, first, key);
             else
                 _keys.Write(_group.WrittenSpan);
