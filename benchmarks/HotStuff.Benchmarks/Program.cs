@@ -11,8 +11,8 @@ if (args is ["identifiers", var identifiers])
     return IdentifierLoad.Run(int.Parse(identifiers, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["typed"])
     return TypedCost.Run();
-if (args is ["quota", "memory" or "disk"])
-    return await QuotaCost.RunAsync(args[1]);
+if (args is ["quota", "memory" or "disk", "kv" or "typed" or "events"])
+    return await QuotaCost.RunAsync(args[1], args[2]);
 if (args is ["audit", var commands])
     return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["history", var directory, var blocks])

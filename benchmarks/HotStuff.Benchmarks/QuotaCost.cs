@@ -9,22 +9,26 @@ using HotStuff.TestKit;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// <c>quota memory|disk</c>: inserts items of 128 bytes into two clusters of four replicas in this process, of which one has a storage quota.
-/// They take turns in short rounds, so that changes of the machine's speed affect both.
+/// <c>quota memory|disk kv|typed|events</c>: inserts items of 128 bytes into two clusters of four replicas in this process, of which one has
+/// a storage quota. They take turns in short rounds, so that changes of the machine's speed affect both.
 /// </summary>
 internal static class QuotaCost
 {
-    private const int WarmUpRounds = 3;
-    private const int Rounds = 16;
+    // By then, a state on disk has written its first entries to its database.
+    private const int WarmUpRounds = 8;
+    private const int Rounds = 15;
     private const int InFlight = 2000;
 
-    public static async Task<int> RunAsync(string store)
+    public static async Task<int> RunAsync(string store, string kind)
     {
         Console.WriteLine("| state machine | commands/s without | with | CPU us per command without | with | median ratio: throughput | CPU |");
         Console.WriteLine("|---|---|---|---|---|---|---|");
-        await CompareAsync<KeyValueStore>("kv", store, commands: 10_000);
-        await CompareAsync<Notebook>("typed", store, commands: 4000);
-        await CompareAsync<EventStore>("events", store, commands: 4000);
+        await (kind switch
+        {
+            "kv" => CompareAsync<KeyValueStore>(kind, store, commands: 20_000),
+            "typed" => CompareAsync<Notebook>(kind, store, commands: 4000),
+            _ => CompareAsync<EventStore>(kind, store, commands: 4000),
+        });
         return 0;
     }
 
