@@ -21,7 +21,6 @@ public class BatchingTests
     }
 
     [Theory]
-    [InlineData("a light load", 5, 1, 4_096, "hotstuff2")]
     [InlineData("a heavy load", 600, 1, 4_096, "hotstuff2")]
     [InlineData("a wide network", 16, 100, 4_096, "hotstuff2")]
     [InlineData("small blocks", 16, 1, 16, "hotstuff2")]
@@ -50,7 +49,7 @@ public class BatchingTests
 
     [Theory]
     [InlineData(1, 8)]
-    [InlineData(1_000, 3)]
+    [InlineData(1_000, 7)]
     public void Arrivals_that_do_not_depend_on_results_fill_every_block(int clients, int batch)
     {
         var hosts = new Hosts(callers: 1) { Returning = 0 };
@@ -62,6 +61,16 @@ public class BatchingTests
         }
 
         Assert.Equal(20, hosts.Chain.TakeLast(20).Count(block => !block.IsEmpty));
+        Assert.Empty(hosts.Waits);
+    }
+
+    [Fact]
+    public void A_light_load_never_waits()
+    {
+        var hosts = new Hosts(callers: 10) { Returning = 2 };
+
+        hosts.Run(blocks: 40);
+
         Assert.Empty(hosts.Waits);
     }
 
@@ -99,7 +108,8 @@ public class BatchingTests
         public Hosts(int callers, int delayMs = 1, int blockCommands = 4_096, string protocol = "hotstuff2")
         {
             (_callers, _delay) = (callers, TimeSpan.FromMilliseconds(delayMs));
-            Cluster = DefaultCluster(4, protocol, LeaderElections.DefaultOf(protocol), DefaultOptions with { BatchCommands = blockCommands });
+            var options = DefaultOptions with { BatchCommands = blockCommands };
+            Cluster = DefaultCluster(4, protocol, LeaderElections.DefaultOf(protocol), options);
             Cluster.Latency = _ => _delay;
             Cluster.Executed += (replica, block, _) => Answer(replica.Node, block);
             Cluster.Doing += (_, effect) =>

@@ -13,10 +13,10 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [VariantTheory]
-    [InlineData("chained", 4, "01915caf924d083e")]
+    [InlineData("chained", 4, "577d3bc653351baa")]
     [InlineData("chained", 7, "6618fafee9432f88")]
     [InlineData("hotstuff2", 4, "33b61766264dcdac")]
-    [InlineData("hotstuff2", 7, "61d5e26f21151bdb")]
+    [InlineData("hotstuff2", 7, "70a45004c1c35287")]
     [InlineData("basic", 4, "f5820b681eb2d01d")]
     [InlineData("basic", 7, "75b201bc1c6d1dcf")]
     [InlineData("fast", 4, "84c9f7f370f9e393")]

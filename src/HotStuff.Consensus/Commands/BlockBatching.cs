@@ -11,7 +11,7 @@ namespace HotStuff.Consensus;
 internal sealed class BlockBatching(ReplicaOptions options, BlockTree tree, Outbox outbox)
 {
     /// <summary>With fewer commands in flight, the load is light, and latency matters more than CPU time.</summary>
-    private const int MinLoad = 24;
+    private const int MinLoad = 32;
 
     /// <summary>With more commands in flight, blocks are worth their views, and ordering should overlap with execution.</summary>
     private const int MaxLoad = 512;
@@ -19,7 +19,7 @@ internal sealed class BlockBatching(ReplicaOptions options, BlockTree tree, Outb
     private const int MaxLoadBytes = 256 * 1024;
 
     /// <summary>The client of a smaller batch has few callers, and may not submit again for a long time.</summary>
-    private const int MinAwaitedBatch = 4;
+    private const int MinAwaitedBatch = 8;
 
     private const int ViewsInWait = 12;
     private const int WaitsInTimeout = 4;

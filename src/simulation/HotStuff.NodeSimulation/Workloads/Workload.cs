@@ -8,7 +8,7 @@ internal abstract class Workload(NodeWorld world)
 {
     // The requests in a row that each client must get answered after the faults.
     private const int AnswersAfterFaults = 2;
-    private const int CrowdCallers = 32;
+    private const int CrowdCallers = 48;
     private const int CrowdRounds = 6;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
