@@ -11,9 +11,8 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 
 dotnet build -c Release "$root/src/HotStuff.Host" >&2
 dotnet build -c Release "$root/benchmarks/HotStuff.Benchmarks" >&2
-for sample in "$root"/samples/{Auctions,Settlement}; do
-  dotnet publish "$sample" --use-current-runtime --self-contained -o "$sample/bin/compare" >&2
-done
+dotnet publish "$root/samples/Auctions" --use-current-runtime --self-contained -o "$root/samples/Auctions/bin/compare" >&2
+dotnet publish "$root/samples/Settlement" --use-current-runtime -p:PublishReadyToRun=true -o "$root/samples/Settlement/bin/compare" >&2
 
 exec dotnet "$root/benchmarks/HotStuff.Benchmarks/bin/Release/net10.0/HotStuff.Benchmarks.dll" compare \
   --tool "$root/src/HotStuff.Host/bin/Release/net10.0/hotstuff" --etcd "$(command -v etcd || true)" \

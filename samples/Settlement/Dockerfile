@@ -3,7 +3,7 @@ FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
 RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=false --use-current-runtime --self-contained false -o /opt/hotstuff
-RUN dotnet publish samples/Settlement -c Release --use-current-runtime --self-contained -o /opt/settlement
+RUN dotnet publish samples/Settlement -c Release --use-current-runtime -p:PublishReadyToRun=true -o /opt/settlement
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /opt /opt

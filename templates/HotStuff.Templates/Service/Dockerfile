@@ -8,6 +8,7 @@ RUN dotnet tool install hotstuff --version VERSION --source /packages --tool-pat
 
 FROM sdk AS build
 COPY . /source
+# Precompiling the program with its runtime takes minutes. While you develop, add -p:PublishReadyToRun=false.
 RUN dotnet publish /source/Auctions -c Release --use-current-runtime --self-contained -o /app
 
 # The command line, for keygen and status. The service's image does not contain it.
