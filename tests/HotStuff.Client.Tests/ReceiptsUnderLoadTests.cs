@@ -54,10 +54,12 @@ public sealed class ReceiptsUnderLoadTests
         Assert.Equal([2, 3], Receipt.Read(last.Receipt.ToJson()).Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
     }
 
-    [Fact]
-    public async Task A_replica_cannot_inflate_a_receipt()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(2)]
+    public async Task A_replica_cannot_inflate_a_receipt(int format)
     {
-        await using var cluster = await FakeCluster.StartAsync();
+        await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = format });
         await using var client = await cluster.ConnectToAllAsync(options => options with { MaxOutstanding = 1 });
         var (wanted, batches) = await SubmitTogetherAsync(cluster, client, 1);
         var counted = client.Statistics.RepliesCounted;

@@ -52,7 +52,7 @@ internal sealed class CommandPipeline : IDisposable
         };
         _batcher = new CommandBatcher(options, _lock, links, _limits, _window, _sender);
         _admission = new AdmissionQueue(options, _window, _batcher, ticks);
-        _verifier = new ReplyVerifier(options.Genesis, IsNeeded, FindSent);
+        _verifier = new ReplyVerifier(options, IsNeeded, FindSent);
         var grants = new GrantPresenter(options, _lock, _window, _batcher, _admission);
         _sessions = new SessionLifecycle(options, _lock, links, heights, queries, _window, _batcher, _admission, grants);
     }

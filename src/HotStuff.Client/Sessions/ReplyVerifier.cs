@@ -1,15 +1,15 @@
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Decodes a replica's replies and verifies their signature or HMAC. Thread-safe, so that links verify in parallel.</summary>
-/// <param name="genesis">Supplies the chain id and the data format.</param>
+/// <param name="options">Supplies the chain id, the data format and the size of the window.</param>
 /// <param name="isNeeded">Whether any result is for an undecided command. If not, the costly verification is skipped.</param>
 /// <param name="findSent">Finds the undecided batch with exactly the sequence numbers of some results.</param>
-internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool> isNeeded, Func<SegmentResults, PendingSegment?> findSent)
+internal sealed class ReplyVerifier(
+    ClientOptions options, Func<SegmentResults[], bool> isNeeded, Func<SegmentResults, PendingSegment?> findSent)
 {
     private long _notNeeded;
     private long _badSignatures;
@@ -18,7 +18,7 @@ internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool
 
     public long BadSignatures => Interlocked.Read(ref _badSignatures);
 
-    private bool HasReceipts => genesis.Limits.Format.HasReceipts;
+    private bool HasReceipts => options.Genesis.Limits.Format.HasReceipts;
 
     /// <summary>Returns the results if they are needed, and a validator of <paramref name="current"/> signed them in that epoch.</summary>
     public VerifiedReplies? Verify(EpochLinks current, ReplicaLink link, ClientIdentity identity, Replies replies)
@@ -43,17 +43,19 @@ internal sealed class ReplyVerifier(Genesis genesis, Func<SegmentResults[], bool
         }
 
         Digest[] digests = tree is not null ? [tree.Digest] : HasReceipts ? Array.ConvertAll(batch, results => results.ToReceipt()) : [];
+        var chain = options.Genesis.ChainId;
         var statement = HasReceipts
-            ? SignedBytes.Reply(genesis.ChainId, current.Epoch, link.Replica, identity.Client, ReceiptDigests.OfList(digests))
-            : SignedBytes.Reply(genesis.ChainId, link.Replica, identity.Client, SegmentResults.DigestOf(batch));
+            ? SignedBytes.Reply(chain, current.Epoch, link.Replica, identity.Client, ReceiptDigests.OfList(digests))
+            : SignedBytes.Reply(chain, link.Replica, identity.Client, SegmentResults.DigestOf(batch));
         if (!link.IsAuthentic(statement, replies.Signature, replies.Mac))
         {
             Interlocked.Increment(ref _badSignatures);
             return null;
         }
 
-        // Only replicas up to 0.3.0 sign longer lists, or a faulty one that wants to inflate receipts.
-        var isInflated = current.Configuration.Limits.Format.HasReceiptTrees && batch.Length > ReceiptDigests.MaxPerSignature;
+        // A faulty replica must not inflate receipts. Replicas up to 0.3.0 sign all of a client's batches in a block together.
+        var isInflated = batch.Length > ReceiptDigests.MaxPerSignature
+            && (current.Configuration.Limits.Format.HasReceiptTrees || batch.Length > options.MaxOutstanding);
         return new VerifiedReplies(batch, replies.Mac.IsEmpty && !isInflated
             ? new SignedReply(current.Epoch, link.Replica, new Signature(replies.Signature.Memory), digests, tree)
             : null);
