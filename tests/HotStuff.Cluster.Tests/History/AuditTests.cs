@@ -48,6 +48,19 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
         Assert.Contains("are committed", plan.Verify(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, 10_000)]
+    [InlineData("paged", 0)]
+    public void An_audit_moves_a_large_state_to_disk_and_reaches_the_same_result(string? backup, int maxMemoryBytes)
+    {
+        var plan = Plan(chain.Archive) with { BackupFile = backup is null ? null : chain.PathOf(backup) };
+        var machine = new KeyValueStore();
+
+        Assert.Equal(plan.Run(new KeyValueStore()), (plan with { MaxMemoryBytes = maxMemoryBytes }).Run(machine));
+
+        Assert.IsType<StateStore.OverlayEntries>(((IStoredMachine)machine).Store.Stored);
+    }
+
     [Fact]
     public void Another_program_fails_at_the_first_checkpoint_and_leaves_no_export()
     {

@@ -7,7 +7,8 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
-internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs) : IHistoryConsumer
+internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs, ScratchEntries? entries)
+    : IHistoryConsumer
 {
     private const int PieceBytes = 256 * 1024;
 
@@ -26,8 +27,11 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
         try
         {
             state.Execute(block);
+            // A full snapshot of entries on disk would be buffered in memory.
+            if (state.Limits.PagedCheckpoints)
+                entries?.AfterBlock(block.Height);
             if (state.IsSnapshotDue)
-                _snapshots[block.Height] = DigestOfSnapshot(state, block);
+                _snapshots[block.Height] = DigestOfSnapshot(state, block, entries);
         }
         catch (Exception problem) when (problem is not (StoreException or IOException))
         {
@@ -54,11 +58,12 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
     }
 
     /// <summary>Takes the snapshot that is due after a block, and returns the digest that replicas sign.</summary>
-    public static Digest DigestOfSnapshot(ReplicatedState state, Block block)
+    public static Digest DigestOfSnapshot(ReplicatedState state, Block block, ScratchEntries? entries = null)
     {
         state.MarkSnapshot();
         using var snapshot = state is { Limits.PagedCheckpoints: true, Stored: { } stored }
-            ? state.BeginSnapshot(new PageIndexSnapshot(stored.Store.Stored, earlier: null), isPaged: true)
+            ? state.BeginSnapshot(
+                entries?.IndexAt(block.Height) ?? new PageIndexSnapshot(stored.Store.Stored, earlier: null), isPaged: true)
             : state.BeginSnapshot();
         using var chunks = new ChunkDigests(state.Limits.SnapshotChunkBytes);
         var piece = new ArrayBufferWriter<byte>();

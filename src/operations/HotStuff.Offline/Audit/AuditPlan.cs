@@ -20,6 +20,9 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
 
     public string? ExportFile { get; init; }
 
+    /// <summary>Entries beyond this size move to the temporary directory.</summary>
+    internal long MaxMemoryBytes { get; init; } = 256 * 1024 * 1024;
+
     /// <summary>Verifies the certificates, but executes nothing.</summary>
     public string Verify()
     {
@@ -42,7 +45,8 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
         state.Observer = export;
-        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs));
+        using var entries = state.Stored is { } stored ? new ScratchEntries(stored.Store, MaxMemoryBytes) : null;
+        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, entries));
         file?.Complete();
         return report;
     }
