@@ -93,11 +93,13 @@ public sealed class ClientTracesTests : IDisposable
         await client.SubmitAsync(new byte[] { 1 });
         var before = cluster.Replicas.Select(replica => replica.Listener.BytesReceived).ToArray();
 
-        // A released replica would close the connection. Nothing else is sent to a replica that is not the gateway.
-        await client.SubmitAsync(new byte[] { 2 });
+        // A released replica would close the connection. Other than the gateway, replicas get only a session and a reply key's offer.
+        const int Commands = 8, ContextBytes = Commands * 24;
+        for (var i = 0; i < Commands; i++)
+            await client.SubmitAsync(new byte[] { 2 });
 
-        await Eventually.Holds(() => cluster[0].Listener.BytesReceived > before[0], "the context");
-        Assert.True(Enumerable.Range(1, 3).Count(i => cluster[i].Listener.BytesReceived == before[i]) >= 2);
+        await Eventually.Holds(() => cluster[0].Listener.BytesReceived >= before[0] + ContextBytes, "the contexts");
+        Assert.True(Enumerable.Range(1, 3).Count(i => cluster[i].Listener.BytesReceived < before[i] + ContextBytes) >= 2);
     }
 
     private void Execute(ClientId client, long sequence) =>

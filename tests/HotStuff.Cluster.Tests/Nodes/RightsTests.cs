@@ -69,13 +69,15 @@ public sealed class RightsTests : IDisposable
         await using var nodes = await StartAsync(Limits with { MaxSessions = 2 });
         await using var alice = await HotStuffClient.ConnectAsync(
             nodes.ClientOptions with { Credentials = Grant(nodes, "alice", "a/"), TimeProvider = time });
+        // Only the client's clock advances. After a minute in total, it would refuse the reply keys that the replicas still use.
+        var idle = TimeSpan.FromSeconds(11);
         for (var i = 0; i < 2; i++)
         {
-            time.Advance(TimeSpan.FromMinutes(1));
+            time.Advance(idle);
             await ForgetSessionsAsync(nodes);
             await alice.SubmitAsync(KeyValueCommand.Put("a/1"u8, "x"u8)).Soon();
 
-            time.Advance(TimeSpan.FromMinutes(1));
+            time.Advance(idle);
             await ForgetSessionsAsync(nodes);
             var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => alice.QueryAsync(KeyValueCommand.Get("a/1"u8)))).Soon();
             Assert.All(answers, answer => Assert.Equal("x"u8.ToArray(), KeyValueResult.TryRead(answer.Result)!.Value.ToArray()));
