@@ -45,6 +45,19 @@ public sealed class DefaultChainTests : IDisposable
     }
 
     [Fact]
+    public async Task The_claims_for_data_and_backups_have_room_for_a_full_response_quota()
+    {
+        await RunAsync(
+            "provision", "--kubernetes", "--hosts", "a", "--program", "/app/Shop", "--response-quota", "10GiB", "--backups", "/backups",
+            "--out", _directory.File("out"));
+
+        var files = Directory.GetFiles(_directory.File("out"), "*.yaml", SearchOption.AllDirectories);
+        var lines = files.SelectMany(File.ReadLines).Select(line => line.Trim()).ToList();
+        Assert.Contains("storage: 40Gi", lines);
+        Assert.Contains("storage: 180Gi", lines);
+    }
+
+    [Fact]
     public async Task Members_assemble_the_default_chain()
     {
         await RunAsync("member", "create", "alpha", "--host", "a", "--out", _directory.Path);

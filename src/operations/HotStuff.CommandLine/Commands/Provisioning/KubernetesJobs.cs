@@ -50,7 +50,7 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
           accessModes: [ReadWriteOnce]
           resources:
             requests:
-              storage: 100Gi
+              storage: {100 + machine.BackupResponseGibibytes}Gi
 
         """;
 

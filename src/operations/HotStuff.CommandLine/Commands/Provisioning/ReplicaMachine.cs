@@ -39,6 +39,9 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
             ? (2 * quota * (limits.Authorities?.Keys.Length ?? 1)) >> 30
             : 0;
 
+    /// <summary>The disk space for those quotas in a week of backups, and in the one that is being written.</summary>
+    public long BackupResponseGibibytes => BackupVolume is null ? 0 : 8 * ResponseGibibytes / 2;
+
     /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
     public string? StateMachine { get; init; }
 
