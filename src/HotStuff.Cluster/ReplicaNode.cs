@@ -133,6 +133,10 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         CancellationToken cancellation = default) =>
         StartCheckedAsync(NodeEnvironment.Real, _ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
 
+    /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
+    internal bool WouldMoveToDisk(IStateMachine machine) =>
+        !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs, machine).State.IsOnDisk;
+
     /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
     internal static async Task<ReplicaNode> StartCheckedAsync(
         NodeEnvironment environment,

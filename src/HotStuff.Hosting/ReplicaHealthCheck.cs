@@ -21,6 +21,8 @@ internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadines
     {
         if (service.Replica?.Node is not { } node || await service.ReportAsync() is not { Responses: { } shares })
             return null;
+        if (service.Typed is { } machine && node.WouldMoveToDisk(machine))
+            return "the chain now has a response quota, which can fill the memory: restart this replica to move its state to disk";
         var owner = node.Configuration.Limits.Owners.Of(node.Self)?.Id;
         var isMember = shares.Any(share => share.Owner == owner);
         return shares.Where(share => share.IsNearlyFull && (!isMember || share.Owner == owner)).Select(Describe).FirstOrDefault();

@@ -258,7 +258,7 @@ public sealed class TestCluster : IAsyncDisposable
         ? authority
         : throw new ArgumentException($"Add '{authority}' to {nameof(TestClusterOptions)}.Authorities.", nameof(authority));
 
-    private async Task BeginEpochAsync(string what, Func<EpochConfiguration, NextEpoch> draft)
+    internal async Task BeginEpochAsync(string what, Func<EpochConfiguration, NextEpoch> draft)
     {
         var options = new ClientOptions { Genesis = _genesis };
         var next = draft((await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound)).Configuration);

@@ -93,17 +93,10 @@ public sealed class ResponseQuotaTests
     public async Task With_a_quota_the_state_is_on_disk_and_the_health_check_warns_before_a_share_is_full()
     {
         var hosts = new List<IServiceProvider>();
-        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new()
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(WithHealthChecks(hosts) with
         {
-            Replicas = 1,
-            Chain = ChainOptions.Default,
             Limits = ChainOptions.Default.Limits with { ResponseQuota = Quota },
             Authorities = ["alpha"],
-            Configure = (_, host) =>
-            {
-                host.Services.AddHealthChecks().AddHotStuffReplica();
-                host.Services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>((_, services) => hosts.Add(services));
-            },
         });
         var (shop, health) = (new TypedClient(cluster.As("alpha")), hosts[0].GetRequiredService<HealthCheckService>());
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Entries["hotstuff"].Status);
@@ -117,6 +110,36 @@ public sealed class ResponseQuotaTests
         await cluster.StartAsync(0);
         Assert.Equal(191, (await shop.SendAsync(new Old.Stock("tea", 1), "last")).Count);
     }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_replica_that_gets_a_quota_while_its_state_is_in_memory_asks_for_a_restart()
+    {
+        var hosts = new List<IServiceProvider>();
+        await using var cluster = await TestCluster.CreateAsync<Old.Shop>(WithHealthChecks(hosts));
+
+        await cluster.BeginEpochAsync("the quota", current => NextEpoch.Draft(current, limits: current.Limits with { ResponseQuota = Quota }));
+
+        await Eventually.Holds(async () => (await HealthAsync()).Status == HealthStatus.Degraded);
+        Assert.EndsWith("to move its state to disk", (await HealthAsync()).Description, StringComparison.Ordinal);
+        await cluster.KillAsync(0);
+        await cluster.StartAsync(0);
+        await Eventually.Holds(async () => (await HealthAsync()).Status == HealthStatus.Healthy);
+
+        async Task<HealthReportEntry> HealthAsync() =>
+            (await hosts[^1].GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["hotstuff"];
+    }
+
+    private static TestClusterOptions WithHealthChecks(List<IServiceProvider> hosts) => new()
+    {
+        Replicas = 1,
+        Chain = ChainOptions.Default,
+        Configure = (_, host) =>
+        {
+            host.Services.AddHealthChecks().AddHotStuffReplica();
+            host.Services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>((_, services) => hosts.Add(services));
+        },
+    };
 
     private static byte[] Named(int id, long deadline) => Command(id, nameof(Order), OrderJson, deadline, isNamed: true);
 
