@@ -92,7 +92,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "client is not IKnownEpochs { HasSignedCommands: true }",
             "client is not null",
             ["nodes: liars,reconfigure"],
-            ["Recovers"]) { FirstSeed = 22 },
+            ["Recovers"]) { FirstSeed = 170 },
         new(
             "a subscriber above the chain's last change is not told",
             Journal,

@@ -6,7 +6,7 @@ namespace HotStuff.Mutations.Tests;
 /// <summary>Seeds of whole nodes, with the faults that each hunt's name lists. <c>hotstuff simulate --nodes</c> is their control.</summary>
 internal static class NodeHunts
 {
-    private const int Seeds = 60;
+    private const int Seeds = 300;
 
     private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "stale"];
 
