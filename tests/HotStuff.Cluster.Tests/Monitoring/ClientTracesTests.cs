@@ -91,15 +91,18 @@ public sealed class ClientTracesTests : IDisposable
         await using var client = await cluster.ConnectToAllAsync();
         using var span = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
         await client.SubmitAsync(new byte[] { 1 });
-        var before = cluster.Replicas.Select(replica => replica.Listener.BytesReceived).ToArray();
+        var before = cluster.Replicas.Select(BytesBesideBatches).ToArray();
 
-        // A released replica would close the connection. Other than the gateway, replicas get only a session and a reply key's offer.
-        const int Commands = 8, ContextBytes = Commands * 24;
+        // A released replica would close the connection. Beside batches, the others get only a session and a reply key's offer.
+        const int Commands = 8, ContextBytes = Commands * 24, FramingBytes = 12;
         for (var i = 0; i < Commands; i++)
             await client.SubmitAsync(new byte[] { 2 });
 
-        await Eventually.Holds(() => cluster[0].Listener.BytesReceived >= before[0] + ContextBytes, "the contexts");
-        Assert.True(Enumerable.Range(1, 3).Count(i => cluster[i].Listener.BytesReceived < before[i] + ContextBytes) >= 2);
+        await Eventually.Holds(() => BytesBesideBatches(cluster[0]) >= before[0] + ContextBytes, "the contexts");
+        Assert.All([1, 2, 3], i => Assert.InRange(BytesBesideBatches(cluster[i]) - before[i], long.MinValue, ContextBytes));
+
+        static long BytesBesideBatches(FakeReplica replica) =>
+            replica.Listener.BytesReceived - replica.Received.Sum(batch => FramingBytes + batch.Encoded.Length);
     }
 
     private void Execute(ClientId client, long sequence) =>
