@@ -16,6 +16,9 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
     private readonly SimulatedProcess _process = world.NewProcess("operator of observers");
     private readonly List<SimulatedNode> _observers = [];
 
+    // Set before the owners approve anything: a hostile member may submit a copy of their draft first, which also invites the observer.
+    private SimulatedNode? _promoted;
+
     private EpochConfiguration Current => world.Operator.Current;
 
     public async Task AddAsync()
@@ -81,6 +84,7 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
         if (!node.IsByzantine && dice.Chance(650))
         {
             world.Count("observers promoted");
+            _promoted = node;
             node.Machine.ExecutorDelay = TimeSpan.Zero;
             node.Machine.DiskDelay = Machine.UsualDiskDelay;
             var promotion = NextEpoch.Draft(Current, [.. Current.Validators, Current.FindObserver(node.Id)!]);
@@ -116,7 +120,7 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
     {
         if (message.Manifest is Manifests.BlockRequest or Manifests.RangeRequest or Manifests.SnapshotRequest
             && _observers.Find(node => node.Machine == message.To) is { } asked
-            && !world.Operator.Epochs.Any(epoch => epoch.Committee.Contains(asked.Id)))
+            && asked != _promoted)
         {
             world.Fail(Checks.OnlyObserves, $"{message.From.Name} fetches from the observer {asked.Id}");
         }
