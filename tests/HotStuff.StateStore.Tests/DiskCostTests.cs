@@ -90,6 +90,25 @@ public sealed class DiskCostTests
     }
 
     [Fact]
+    public void Reads_cause_no_write_batch_until_the_compactions_have_caught_up()
+    {
+        var (time, written) = (new ManualTime(), 0);
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged) { Time = time, BatchCommands = 1_000_000 };
+        Fill(replica, keys: 5_000, bytes: 1);
+        replica.Disk.Changes = () => written++;
+        replica.Disk.Backlog = 0.1;
+        time.Advance(TimeSpan.FromSeconds(10));
+
+        foreach (var gets in Gets(0, 5_000).Chunk(1_000))
+            replica.Commit(gets);
+        Assert.Equal(0, written);
+
+        replica.Disk.Backlog = 0;
+        replica.Commit();
+        Assert.Equal(1, written);
+    }
+
+    [Fact]
     public void An_overlay_reuses_the_memory_of_a_written_one()
     {
         using var database = new MemoryDisk().Open("live");

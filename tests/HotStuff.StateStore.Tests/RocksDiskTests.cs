@@ -21,6 +21,32 @@ public sealed class RocksDiskTests : IDisposable
         Assert.Equal("progress"u8.ToArray(), copy.ReadProgress());
     }
 
+    [Fact]
+    public async Task The_cache_gives_up_the_blocks_of_compacted_files_before_it_is_full()
+    {
+        const int Keys = 256;
+        var (disk, value) = (new RocksDisk(_directory.Path, cacheBytes: 256 << 20), new byte[1024]);
+        using var live = disk.Open("live");
+        var highest = 0L;
+
+        await Eventually.Holds(() =>
+        {
+            OverwriteAndReadAll();
+            highest = Math.Max(highest, disk.CachedBytes);
+            return disk.CachedBytes < highest / 2;
+        });
+
+        void OverwriteAndReadAll()
+        {
+            using var batch = live.Begin([]);
+            for (var key = 0; key < Keys; key++)
+                batch.Put([(byte)key], value);
+            batch.Commit();
+            for (var key = 0; key < Keys; key++)
+                Assert.Equal(value.Length, live.Read([(byte)key], ref value));
+        }
+    }
+
     [FailingFsyncFact]
     public void A_checkpoint_gets_no_seal_if_fsync_fails()
     {

@@ -10,6 +10,9 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
     /// <summary>Called with the name of the database on each read.</summary>
     public Action<string> Reads { get; set; } = _ => { };
 
+    /// <summary>Overrides the backlog of all databases.</summary>
+    public double? Backlog { get; set; }
+
     public IReadOnlyList<string> Names => disk.Names;
 
     public bool IsSuspect
@@ -42,7 +45,7 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
         public long Bytes => database.Bytes;
 
-        public double Backlog => database.Backlog;
+        public double Backlog => disk.Backlog ?? database.Backlog;
 
         public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => database.BytesBetween(first, last);
 

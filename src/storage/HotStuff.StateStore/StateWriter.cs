@@ -53,8 +53,10 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         entries.DropWritten();
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
+        // A small batch adds as much to the backlog as a full one. At one per second, pauses could not keep the backlog from its limit.
         var hasRead = entries.Reads >= MaxReads && _thread.Count == 0
-            && _time.GetElapsedTime(_written) >= ReadingTime * (1 + (_progressBytes / ProgressBytesPerReadingTime));
+            && _time.GetElapsedTime(_written) >= ReadingTime * (1 + (_progressBytes / ProgressBytesPerReadingTime))
+            && entries.Database.Backlog == 0;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
     }

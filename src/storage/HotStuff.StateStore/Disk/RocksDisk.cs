@@ -21,6 +21,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     /// <summary>Whether commands read the databases. If not, rarer compactions save more than the slower reads cost.</summary>
     public bool ServesCommands { get; init; } = true;
 
+    public long CachedBytes => (long)_cache.Value.GetUsage();
+
     public IReadOnlyList<string> Names => Try<string[]>(() =>
         Directory.Exists(directory) ? [.. Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))] : []);
 
@@ -46,7 +48,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             File.Delete(SealOf(name));
             DurableFile.FlushDirectory(PathOf(name));
         });
-        return Try(() => new RocksEntries(this, name, RocksDb.Open(WithSteadyMerges(Options(maxFiles: 256)), PathOf(name))));
+        return Try(() => new RocksEntries(this, name, RocksDb.Open(ForWriting(Options(maxFiles: 256)), PathOf(name))));
     }
 
     public IEntryDatabase OpenToRead(string name) => Try(() =>
@@ -123,12 +125,13 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             : StoreErrors.Unwritable(directory, cause);
     }
 
-    /// <summary>
-    /// Rate-limits compactions to what the write batches require. Bursts would take CPU time and disk bandwidth from commands.
-    /// </summary>
-    private static DbOptions WithSteadyMerges(DbOptions options)
+    private static DbOptions ForWriting(DbOptions options)
     {
-        // RocksDB tunes the rate between 5% and 100% of this value.
+        // By default, the blocks of compacted files stay in the cache until it is full, so even a small state would end up using all of it.
+        Native.Instance.rocksdb_options_set_uncache_aggressiveness(options.Handle, 1_000_000);
+
+        // Bursts of compactions would take CPU time and disk bandwidth from commands. RocksDB tunes their rate to what the write batches
+        // require, between 5% and 100% of this value.
         const long MostBytesPerSecond = 400 * (long)MiB;
         var limiter = Native.Instance.rocksdb_ratelimiter_create_auto_tuned(MostBytesPerSecond, refill_period_us: 2_000, fairness: 10);
         Native.Instance.rocksdb_options_set_ratelimiter(options.Handle, limiter);
