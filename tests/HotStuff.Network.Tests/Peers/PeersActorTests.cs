@@ -51,6 +51,24 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
+    public void In_a_large_cluster_the_silent_peers_take_turns_at_a_bounded_number_of_retries()
+    {
+        const int Turns = 4;
+        var silent = Enumerable.Range(4, Turns * PeersActor.RetriesPerInterval).ToList();
+        silent.ForEach(index => _peers[index] = CreateTestProbe());
+        var addresses = silent.ConvertAll(index => new PeerAddress(new ReplicaId(index), "localhost", 1000 + index));
+        _actor.Tell(new PeersActor.Know(addresses, [], new FakeSigner(0), FakeSigner.Verify));
+        silent.ForEach(index => _peers[index].ExpectMsg<OutboundFrame>());
+
+        foreach (var turn in silent.Concat(silent).Chunk(PeersActor.RetriesPerInterval))
+        {
+            Clock.Advance(PeersActor.HelloInterval);
+            Array.ForEach(turn, index => _peers[index].ExpectMsg<OutboundFrame>());
+            Assert.DoesNotContain(silent, index => _peers[index].HasMessages);
+        }
+    }
+
+    [Fact]
     public void A_peer_is_authenticated_after_a_valid_proof()
     {
         Latest();

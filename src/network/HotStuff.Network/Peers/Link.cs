@@ -9,7 +9,6 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     private int _answers = PeersActor.AnswersPerInterval;
     private int _checks = PeersActor.AnswersPerInterval;
     private ObserverNodes? _among;
-    private bool _challenged;
     private int _missed;
 
     public PeerAddress Address { get; } = address;
@@ -32,6 +31,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
     /// </summary>
     public bool IsDisconnected { get; private set; }
+
+    /// <summary>The intervals since the last challenge.</summary>
+    public long Unchallenged { get; private set; } = 1;
 
     public bool IsObserver => _among is not null;
 
@@ -59,14 +61,19 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 
     public bool MayCheck() => _checks > 0 && _checks-- > 0;
 
-    public bool MayChallenge() => !_challenged && (_challenged = true);
+    public bool MayChallenge()
+    {
+        var isDue = Unchallenged > 0;
+        Unchallenged = 0;
+        return isDue;
+    }
 
     public void Renew()
     {
         // Each answer needs a signature, which competes with votes at a signer process. So observers divide one peer's answers.
         _answers = Math.Max(1, PeersActor.AnswersPerInterval / (_among?.Parts ?? 1));
         _checks = PeersActor.AnswersPerInterval;
-        _challenged = false;
+        Unchallenged++;
     }
 
     public void Prove(LinkProof proof, IdentityProof identity)

@@ -27,6 +27,12 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     /// <summary>Limit of answered challenges, and of checked proofs, per peer and interval.</summary>
     public const int AnswersPerInterval = 8;
 
+    /// <summary>
+    /// Limit of retries per interval, for all peers together. When a large cluster starts, retrying every peer would give busy replicas
+    /// more challenges than they can answer, and the proofs would wait behind them.
+    /// </summary>
+    internal const int RetriesPerInterval = 8;
+
     private const int TicksInReminder = 4;
 
     // The last challenges of a stopped process can arrive after its successor's proof. Only a running process keeps sending them.
@@ -120,21 +126,23 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     private void OnTick()
     {
         var isNews = false;
-        foreach (var (peer, link) in _links)
+        foreach (var link in _links.Values)
         {
             link.Renew();
             isNews |= link.Miss();
-            // Reconnect at once: after a machine pause there may be no other traffic.
-            if (link.Identity is not { IsOutdated: false } || link.IsDisconnected || link.Nonce is not null
-                || !_setup.IsConnected(link.Target) || _setup.HasOldKey(peer))
-                Challenge(link);
         }
 
+        foreach (var link in _links.Values.Where(NeedsProof).OrderByDescending(link => link.Unchallenged).Take(RetriesPerInterval))
+            Challenge(link);
         if (isNews)
             Publish();
         if (++_ticks % TicksInReminder == 0)
             RemindNext();
     }
+
+    // A challenge also reconnects: after a machine pause there may be no other traffic.
+    private bool NeedsProof(Link link) => link.Identity is not { IsOutdated: false } || link.IsDisconnected || link.Nonce is not null
+        || !_setup.IsConnected(link.Target) || _setup.HasOldKey(link.Address.Replica);
 
     /// <summary>
     /// Triggers resending this replica's certificates to one peer after another. An idle protocol neither resends nor requests lost
