@@ -17,6 +17,7 @@ public sealed class PeersActorTests : TestKit
     private readonly IActorRef _actor;
     private IActorRef? _disconnected;
     private ReplicaId? _withOldKey;
+    private ObserverNodes _observers = ObserverNodes.None;
 
     public PeersActorTests()
         : base("""
@@ -36,6 +37,7 @@ public sealed class PeersActorTests : TestKit
         {
             IsConnected = peer => peer.Equals(_disconnected) is false,
             HasOldKey = peer => peer == _withOldKey,
+            Observers = () => _observers,
         };
         _actor = ActorOfAsTestActorRef<PeersActor>(PeersActor.Props(setup));
         _actor.Tell(new PeersActor.Subscribe(_subscriber.Ref));
@@ -53,18 +55,26 @@ public sealed class PeersActorTests : TestKit
     [Fact]
     public void In_a_large_cluster_the_silent_peers_take_turns_at_a_bounded_number_of_retries()
     {
-        const int Turns = 4;
-        var silent = Enumerable.Range(4, Turns * PeersActor.RetriesPerInterval).ToList();
-        silent.ForEach(index => _peers[index] = CreateTestProbe());
-        var addresses = silent.ConvertAll(index => new PeerAddress(new ReplicaId(index), "localhost", 1000 + index));
-        _actor.Tell(new PeersActor.Know(addresses, [], new FakeSigner(0), FakeSigner.Verify));
-        silent.ForEach(index => _peers[index].ExpectMsg<OutboundFrame>());
+        var silent = ReplacePeers(4 * PeersActor.RetriesPerInterval);
 
         foreach (var turn in silent.Concat(silent).Chunk(PeersActor.RetriesPerInterval))
         {
             Clock.Advance(PeersActor.HelloInterval);
             Array.ForEach(turn, index => _peers[index].ExpectMsg<OutboundFrame>());
             Assert.DoesNotContain(silent, index => _peers[index].HasMessages);
+        }
+    }
+
+    [Fact]
+    public void Silent_observers_do_not_delay_the_retries_of_a_validator()
+    {
+        _observers = new([.. Enumerable.Range(5, ObserverNodes.Max).Select(index => new ReplicaId(index))], ObserverNodes.Max);
+        var validator = _peers[ReplacePeers(1 + ObserverNodes.Max)[0]];
+
+        for (var tick = 0; tick < 3; tick++)
+        {
+            Clock.Advance(PeersActor.HelloInterval);
+            validator.ExpectMsg<OutboundFrame>();
         }
     }
 
@@ -433,6 +443,17 @@ public sealed class PeersActorTests : TestKit
         _actor.Tell(HelloOf(peer, 0x777, 5));
         Receive<LinkProof>(peer);
         return Challenge(peer);
+    }
+
+    /// <summary>The new peers are numbered from 4, and have received their first challenges.</summary>
+    private List<int> ReplacePeers(int count)
+    {
+        var peers = Enumerable.Range(4, count).ToList();
+        peers.ForEach(index => _peers[index] = CreateTestProbe());
+        var addresses = peers.ConvertAll(index => new PeerAddress(new ReplicaId(index), "localhost", 1000 + index));
+        _actor.Tell(new PeersActor.Know(addresses, [], new FakeSigner(0), FakeSigner.Verify));
+        peers.ForEach(index => _peers[index].ExpectMsg<OutboundFrame>());
+        return peers;
     }
 
     private Hello Challenge(int peer) => Receive<Hello>(peer);

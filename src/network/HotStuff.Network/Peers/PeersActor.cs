@@ -28,7 +28,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     public const int AnswersPerInterval = 8;
 
     /// <summary>
-    /// Limit of retries per interval, for all peers together. When a large cluster starts, retrying every peer would give busy replicas
+    /// Limit of retries per interval, for all validators together. When a large cluster starts, retrying every peer would give busy replicas
     /// more challenges than they can answer, and the proofs would wait behind them.
     /// </summary>
     internal const int RetriesPerInterval = 8;
@@ -132,8 +132,13 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             isNews |= link.Miss();
         }
 
-        foreach (var link in _links.Values.Where(NeedsProof).OrderByDescending(link => link.Unchallenged).Take(RetriesPerInterval))
-            Challenge(link);
+        // Observers take turns among themselves, so that they cannot delay the link of a validator.
+        foreach (var role in _links.Values.Where(NeedsProof).GroupBy(link => link.IsObserver))
+        {
+            foreach (var link in role.OrderByDescending(link => link.Unchallenged).Take(RetriesPerInterval))
+                Challenge(link);
+        }
+
         if (isNews)
             Publish();
         if (++_ticks % TicksInReminder == 0)
