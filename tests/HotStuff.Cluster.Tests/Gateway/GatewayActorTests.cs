@@ -397,6 +397,31 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(false, 250, 257)]
+    [InlineData(true, 210, 220)]
+    public async Task Repeats_of_an_executed_batch_pause_the_connection_sooner_if_they_need_receipt_trees(bool isMarked, int min, int max)
+    {
+        await _listener.DisposeAsync();
+        _listener = await ClientListener.StartAsync(Options with { TimeProvider = _time }, new GatewayActor.Handler(_gateway));
+        var client = await ConnectAsync(1, highest: 3);
+        await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
+        var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
+        var batch = CommandSegment.Create(
+            Genesis.ChainId, TestValidators.Session(1), 1, ReceiptMark.ValidUntil(20_000, isMarked), [default, default, default]);
+
+        var repeats = 0;
+        for (; connection.MayRead && repeats <= max; repeats++)
+        {
+            await client.SendAsync(batch);
+            _executor.ExpectMsg<ExecutorActor.LookUpResults>();
+            _gateway.Tell(new ExecutorActor.Executed([ResultOf(batch).For(batch)]));
+            await RepliesAsync(client);
+        }
+
+        Assert.InRange(repeats, min, max);
+    }
+
     [Fact]
     public async Task The_status_is_asked_of_consensus_and_completed_by_the_node()
     {

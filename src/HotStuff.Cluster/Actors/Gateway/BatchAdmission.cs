@@ -11,6 +11,9 @@ namespace HotStuff.Cluster.Clients;
 /// </summary>
 internal sealed class BatchAdmission
 {
+    // Each reply builds its receipt tree anew, and a leaf takes about as long as hashing this many bytes.
+    private const long ReceiptLeafWeight = 4096;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
     // Copies of a pending batch reach consensus at most this often.
@@ -124,7 +127,8 @@ internal sealed class BatchAdmission
             if (index >= executed.Took.Count)
             {
                 // Nothing was executed, since the results come from the client table, so charge the batch to its connection as overhead.
-                batch?.Connection?.ChargeOverhead(batch.Segment.Encoded.Length + results.Encoded.Length);
+                var tree = results.MarkedBatch is null ? 0 : ReceiptLeafWeight * results.Count;
+                batch?.Connection?.ChargeOverhead(batch.Segment.Encoded.Length + results.Encoded.Length + tree);
                 continue;
             }
 

@@ -103,7 +103,7 @@ public sealed class ClientConnection
     /// <summary>Time since the last frame in either direction.</summary>
     internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Math.Max(Volatile.Read(ref _receivedAt), _outbox.SentAt));
 
-    private bool MayRead => !_throttle.IsExhausted && _credit.MayRead;
+    internal bool MayRead => !_throttle.IsExhausted && _credit.MayRead;
 
     /// <summary>Sends signed results.</summary>
     /// <param name="batch">The results.</param>
