@@ -30,7 +30,7 @@ internal sealed class IdentifierLoad : IDisposable
 
     private IdentifierLoad() => _replica = Open(Height.Genesis);
 
-    private long UsedBytes => _replica.State.Inspector.Machine.ResponseShares(Limits).Single(share => share.IsNamed).Used;
+    private long UsedBytes => _replica.State.Inspector.Machine.ResponseShares(Limits).Sum(share => share.Used);
 
     public static int Run(int count)
     {

@@ -29,7 +29,7 @@ internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadines
 
         string Describe(StateMachine.ResponseShare share) =>
             $"the stored responses of {node.Genesis.NamesIn(node.Configuration).Of(share.Owner) ?? share.Owner} "
-            + FormattableString.Invariant($"take {share.Used} of {share.Limit} bytes: ")
+            + FormattableString.Invariant($"take {share.Used} of {share.Limit} bytes (commands: {share.Commands}): ")
             + "docs/operate/request-identifiers.md, \"When a share fills up\"";
     }
 }

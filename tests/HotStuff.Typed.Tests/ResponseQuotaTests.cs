@@ -57,6 +57,20 @@ public sealed class ResponseQuotaTests
     }
 
     [Theory]
+    [InlineData(2, null)]
+    [InlineData(3, Quota)]
+    public async Task A_share_is_reported_as_nearly_full_before_a_refusal_goes_unstored(int format, int? quota)
+    {
+        var limits = new ProtocolLimits { ResponseQuota = quota, TypedFormat = format };
+        var office = new TypedClient(new InMemoryClient(_office, limits) { TypedFormat = format });
+
+        for (var id = 0; !MachineViews.Of(_office).ResponseShares(limits).Any(share => share.IsNearlyFull); id++)
+            Assert.False((await Assert.ThrowsAsync<RefusedException>(() => office.SendAsync(new Reject("no"), $"{id}"))).OtherCallMayRun);
+
+        Assert.Equal("withoutEffect", Assert.Single(MachineViews.Of(_office).ResponseShares(limits), share => share.IsNearlyFull).Commands);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

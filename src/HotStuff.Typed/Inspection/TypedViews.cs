@@ -52,15 +52,21 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         ResponsePool[] pools = chain.TypedFormat switch
         {
             1 => [],
-            2 => [ResponsePool.Writing],
-            _ => [ResponsePool.Writing, ResponsePool.Unnamed],
+            2 => [ResponsePool.Writing, ResponsePool.Other],
+            _ => [ResponsePool.Writing, ResponsePool.Other, ResponsePool.Unnamed],
         };
         return [.. owners.SelectMany(_ => pools, ShareOf)];
 
         ResponseShare ShareOf(string owner, ResponsePool pool)
         {
             var (used, limit) = quota.ShareOf(pool, chain.Authorities is null ? [] : Convert.FromHexString(owner), limits, clock);
-            return new ResponseShare(owner, IsNamed: pool == ResponsePool.Writing, used, limit);
+            var commands = pool switch
+            {
+                ResponsePool.Writing => ResponseShare.WithId,
+                ResponsePool.Unnamed => ResponseShare.WithoutId,
+                _ => ResponseShare.WithoutEffect,
+            };
+            return new ResponseShare(owner, commands, used, limit);
         }
     }
 

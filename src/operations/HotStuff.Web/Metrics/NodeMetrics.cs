@@ -241,7 +241,7 @@ internal sealed class NodeMetrics : IDisposable
             foreach (var share in _report?.Responses ?? [])
             {
                 var member = names.Of(share.Owner) ?? share.Owner;
-                yield return new(value(share), _replica, new("member", member), new("commands", share.IsNamed ? "withId" : "withoutId"));
+                yield return new(value(share), _replica, new("member", member), new("commands", share.Commands));
             }
         }
     }
