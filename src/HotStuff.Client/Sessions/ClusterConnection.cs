@@ -282,10 +282,11 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     private void HandleSalvages(Epoch left, Epoch entered)
     {
+        var epochs = EpochsUpTo(entered);
         // A client that is still connecting has seen nothing of the earlier history.
         for (var epoch = left.Next; epoch <= entered && _enough.Task.IsCompletedSuccessfully; epoch = epoch.Next)
         {
-            if (EpochsUpTo(epoch).Latest is not { Salvage: not null } salvaged)
+            if (epochs.Find(epoch) is not { Salvage: not null } salvaged)
                 continue;
             Commands.RenewSession();
             _ = Runtime.Run(() =>

@@ -18,6 +18,11 @@ internal sealed class KnownEpochs
     private volatile ProtocolLimits _largest;
     private volatile ImmutableHashSet<ReplicaId> _speakers = [];
     private volatile ObserverNodes _observers = ObserverNodes.None;
+    private ImmutableHashSet<ReplicaId> _everValidators = [];
+    private ImmutableHashSet<ReplicaId> _everObservers = [];
+
+    // The epochs whose frame limit no later epoch reaches, oldest first.
+    private volatile (Epoch Epoch, int Bytes)[] _frameLimits = [];
 
     /// <summary>Follows the stored handovers from the genesis file.</summary>
     /// <exception cref="ConfigurationProblemException">A handover is invalid, or contradicts the genesis file.</exception>
@@ -27,7 +32,9 @@ internal sealed class KnownEpochs
         Trusted = new Epoch(genesis.Handovers.Length);
         _chain = EpochChain.TrustedBy(genesis).Merge(handovers, out var problem)
             ?? throw new ConfigurationProblemException($"the stored epochs do not follow from the genesis file: {problem}");
-        _largest = LargestOf(_chain);
+        _largest = genesis.Limits;
+        foreach (var epoch in _chain.All)
+            Note(epoch);
         NoteSpeakers();
     }
 
@@ -76,10 +83,13 @@ internal sealed class KnownEpochs
     /// </summary>
     public int MaxFrameBytes(Epoch current)
     {
-        var chain = _chain;
         var longest = Next is { } next ? WireLimits.MaxFrameBytes(next.Limits) : 0;
-        for (var epoch = current; chain.Find(epoch) is { } known; epoch = epoch.Next)
-            longest = Math.Max(longest, WireLimits.MaxFrameBytes(known.Limits));
+        foreach (var (epoch, bytes) in _frameLimits)
+        {
+            if (epoch >= current)
+                return Math.Max(longest, bytes);
+        }
+
         return longest;
     }
 
@@ -88,8 +98,8 @@ internal sealed class KnownEpochs
     {
         if (_chain.Follow(handover) is not { } longer)
             return false;
+        Note(longer.Latest);
         _chain = longer;
-        _largest = LargestOf(longer);
         NoteSpeakers();
         return true;
     }
@@ -123,27 +133,25 @@ internal sealed class KnownEpochs
         return [.. linked.Values];
     }
 
-    private static ProtocolLimits LargestOf(EpochChain chain)
+    /// <summary>Adds the next epoch to what is kept about all epochs.</summary>
+    private void Note(EpochConfiguration epoch)
     {
-        var largest = chain.Latest.Limits;
-        for (var epoch = Epoch.Genesis; chain.Find(epoch) is { } known; epoch = epoch.Next)
+        _largest = epoch.Limits with
         {
-            largest = largest with
-            {
-                MaxBlockBytes = Math.Max(largest.MaxBlockBytes, known.Limits.MaxBlockBytes),
-                MaxCommandBytes = Math.Max(largest.MaxCommandBytes, known.Limits.MaxCommandBytes),
-            };
-        }
-
-        return largest;
+            MaxBlockBytes = Math.Max(_largest.MaxBlockBytes, epoch.Limits.MaxBlockBytes),
+            MaxCommandBytes = Math.Max(_largest.MaxCommandBytes, epoch.Limits.MaxCommandBytes),
+        };
+        var frameBytes = WireLimits.MaxFrameBytes(epoch.Limits);
+        _frameLimits = [.. _frameLimits.Where(earlier => earlier.Bytes > frameBytes), (epoch.Epoch, frameBytes)];
+        _everValidators = _everValidators.Union(epoch.Committee.Members);
+        _everObservers = _everObservers.Union(epoch.Observers.Select(node => node.Replica));
     }
 
     private void NoteSpeakers()
     {
-        var epochs = Enumerable.Range(0, (int)_chain.Latest.Epoch.Number + 1).Select(epoch => _chain.Find(new Epoch(epoch))!).ToList();
-        var validators = epochs.SelectMany(epoch => epoch.Validators).Concat(Guests).Select(node => node.Replica).ToImmutableHashSet();
-        var observers = epochs.SelectMany(epoch => epoch.Observers).Concat(Next?.Observers ?? [])
-            .Select(node => node.Replica).ToImmutableHashSet().Except(validators);
+        var validators = _everValidators.Union(Guests.Select(node => node.Replica));
+        var observers = _everObservers.Concat((Next?.Observers ?? []).Select(node => node.Replica))
+            .Where(node => !validators.Contains(node)).ToImmutableHashSet();
         // The roles come first, so that no observer's message is handled like a validator's.
         _observers = new ObserverNodes(observers, _chain.Latest.Observers.Length);
         _speakers = validators.Union(observers);

@@ -9,22 +9,23 @@ namespace HotStuff.Crypto;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EpochChain
 {
-    private readonly ImmutableArray<EpochConfiguration> _configurations;
-    private readonly ImmutableArray<Handover> _handovers;
+    private readonly ImmutableList<ProvenEpoch> _epochs;
+    private readonly ImmutableList<Handover> _handovers;
     private readonly ConcurrentDictionary<Epoch, MessageVerifier> _verifiers = new();
 
-    private EpochChain(ImmutableArray<EpochConfiguration> configurations, ImmutableArray<Handover> handovers)
+    private EpochChain(ImmutableList<ProvenEpoch> epochs, ImmutableList<Handover> handovers)
     {
-        _configurations = configurations;
+        _epochs = epochs;
         _handovers = handovers;
+        Latest = epochs[^1].Configuration;
         History = new ChainHistory(Latest.Epoch, VerifierOf, this);
     }
 
     /// <summary>The latest known epoch.</summary>
-    public EpochConfiguration Latest => _configurations[^1];
+    public EpochConfiguration Latest { get; }
 
     /// <summary>Every epoch, oldest first.</summary>
-    internal IEnumerable<EpochConfiguration> All => _configurations;
+    internal IEnumerable<EpochConfiguration> All => _epochs.Select(epoch => epoch.Configuration);
 
     /// <summary>End certificate of the previous epoch; null in epoch 0.</summary>
     public EndCertificate? End => _handovers.IsEmpty ? null : _handovers[^1].End;
@@ -32,14 +33,15 @@ public sealed class EpochChain
     internal ChainHistory History { get; }
 
     /// <summary>Starts at epoch 0.</summary>
-    public static EpochChain Of(Genesis genesis) => new([EpochConfiguration.Of(genesis)], []);
+    public static EpochChain Of(Genesis genesis) => new([ProvenEpoch.Of(genesis)], []);
 
     /// <summary>Returns an epoch's configuration; null if unknown.</summary>
     public EpochConfiguration? Find(Epoch epoch) =>
-        epoch.Number >= 0 && epoch.Number < _configurations.Length ? _configurations[(int)epoch.Number] : null;
+        epoch.Number >= 0 && epoch.Number < _epochs.Count ? _epochs[(int)epoch.Number].Configuration : null;
 
     /// <summary>Truncates the chain after a known epoch.</summary>
-    public EpochChain UpTo(Epoch epoch) => new(_configurations[..((int)epoch.Number + 1)], _handovers[..(int)epoch.Number]);
+    public EpochChain UpTo(Epoch epoch) =>
+        epoch == Latest.Epoch ? this : new(_epochs.GetRange(0, (int)epoch.Number + 1), _handovers.GetRange(0, (int)epoch.Number));
 
     /// <summary>Returns the handovers that ended the given epoch and later ones.</summary>
     public IEnumerable<Handover> Since(Epoch epoch) => _handovers.Skip((int)Math.Clamp(epoch.Number, 0, int.MaxValue));
@@ -48,7 +50,9 @@ public sealed class EpochChain
     public EpochChain? Follow(Handover handover)
     {
         ArgumentNullException.ThrowIfNull(handover);
-        return handover.End.Epoch == Latest.Epoch && IsSigned(handover) ? Add(handover) : null;
+        return handover.End.Epoch == Latest.Epoch && _epochs[^1].After(handover, IsSigned) is { } next
+            ? new EpochChain(_epochs.Add(next), _handovers.Add(handover))
+            : null;
     }
 
     /// <summary>The epochs that a genesis file lists, which its reader trusts.</summary>
@@ -58,7 +62,7 @@ public sealed class EpochChain
 
     /// <summary>Null unless the epoch is known to have ended.</summary>
     internal Handover? HandoverOf(Epoch ended) =>
-        ended.Number >= 0 && ended.Number < _handovers.Length ? _handovers[(int)ended.Number] : null;
+        ended.Number >= 0 && ended.Number < _handovers.Count ? _handovers[(int)ended.Number] : null;
 
     /// <summary>The certificate that ended an epoch; null unless it is known.</summary>
     internal Verified<EndCertificate>? EndOf(Epoch ended) =>
@@ -91,12 +95,6 @@ public sealed class EpochChain
         History.EndOf(handover.End.Epoch) is { } known && handover.End.Statement is var other && other != known && IsSigned(handover)
             ? $"there are two conflicting histories: the keys of epoch {known.Epoch.Number} have signed its end both at height "
                 + $"{known.Height.Number} (block {known.Closing}) and at height {other.Height.Number} (block {other.Closing})"
-            : null;
-
-    /// <summary>Appends a verified handover; null unless it encodes the next epoch as <see cref="NextEpoch.ToChange"/> does.</summary>
-    internal EpochChain? Add(Handover handover) =>
-        NextEpoch.TryRead(handover.Change) is { } next && next.Configuration.Epoch == Latest.Epoch.Next
-            ? new EpochChain(_configurations.Add(next.Configuration), _handovers.Add(handover))
             : null;
 
     private bool IsSigned(Handover handover) =>
