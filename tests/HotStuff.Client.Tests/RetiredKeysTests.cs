@@ -32,6 +32,29 @@ public sealed class RetiredKeysTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_client_still_compares_histories_that_take_more_than_a_second_to_arrive()
+    {
+        var common = Enumerable.Range(0, 4).Aggregate(First, (chain, _) => After(chain, height: 5));
+        var (real, forged, time, responses) = (After(common, height: 5), After(common, height: 6), new ManualTime(), 0);
+        using var isLate = new ManualResetEventSlim();
+        _cluster.Replicas.ForEach(replica => replica.Enter(replica.Replica.Index == 0 ? forged : real));
+        // The attacker is nearest, and each of its responses adds one epoch.
+        _cluster[0].Shown = () =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(600));
+            if (++responses == 4)
+                isLate.Set();
+            return forged.UpTo(new Epoch(Math.Min(responses, 5)));
+        };
+        _cluster.Replicas[1..3].ForEach(replica => replica.Shown = () => isLate.Wait(Eventually.Deadline) ? real : First);
+        await _cluster[3].DisposeAsync();
+
+        var problem = await Assert.ThrowsAsync<HotStuffClientException>(() => _cluster.ConnectAsync(options => options with { TimeProvider = time }));
+
+        Assert.StartsWith("there are two conflicting histories", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_client_that_trusts_a_later_epoch_does_not_ask_the_former_validators()
     {
         var next = await _cluster.NextAsync(First, [4, 5, 6, 7]);
@@ -102,6 +125,9 @@ public sealed class RetiredKeysTests : IAsyncLifetime
 
     private EpochChain EndAt(long height, NextEpoch? next = null) =>
         FakeCluster.Prove(First, next ?? NextEpoch.Draft(First.Latest), new Height(height), _cluster.SignerOf);
+
+    private EpochChain After(EpochChain chain, long height) =>
+        FakeCluster.Prove(chain, NextEpoch.Draft(chain.Latest), new Height(height), _cluster.SignerOf);
 
     private Genesis Trusting(EpochChain epochs) =>
         GenesisFile.Decode("genesis.json", GenesisFile.Encode(_cluster.Genesis.Trusting(epochs.Since(Epoch.Genesis))));

@@ -14,7 +14,8 @@ namespace HotStuff.Client.Sessions;
 /// </remarks>
 internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvider time)
 {
-    // How long a comparison waits for silent replicas, if no quorum agrees.
+    // How long a comparison waits for silent replicas, if no quorum agrees. It counts from the last new epoch, because a long history
+    // takes several responses. Epochs that are known already do not count, or a replica could stall the client by sending them slowly.
     private static readonly TimeSpan MaxComparison = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -81,6 +82,8 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
                     break;
                 }
 
+                if (longer != _candidate)
+                    _comparedSince = null;
                 (_candidate, proven) = (longer, proven.Next);
             }
 
