@@ -55,9 +55,13 @@ public static class EpochChange
 
     private static ReadOnlyMemory<byte> ContentOf(CommandSegment change)
     {
-        var configuration = new List<byte>();
+        var (content, length) = (new byte[change.Body.Length].AsMemory(), 0);
         foreach (var command in change)
-            configuration.AddRange(command.Span);
-        return configuration.ToArray();
+        {
+            command.CopyTo(content[length..]);
+            length += command.Length;
+        }
+
+        return content[..length];
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -14,11 +15,12 @@ public sealed class NextEpoch
     /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
+    private StrongBox<Digest>? _digest;
+
     internal NextEpoch(EpochConfiguration configuration, ImmutableArray<SignatureShare> approvals)
     {
         Configuration = configuration;
         Approvals = approvals;
-        Digest = Digest.Of(EpochFile.Canonical(configuration.Terms));
     }
 
     /// <summary>The proposed configuration.</summary>
@@ -31,7 +33,7 @@ public sealed class NextEpoch
     public IEnumerable<ReplicaId> Approvers => Approvals.Select(approval => approval.Signer).Distinct();
 
     /// <summary>Configuration digest, which operators compare before approving.</summary>
-    public Digest Digest { get; }
+    public Digest Digest => (_digest ??= new StrongBox<Digest>(Digest.Of(EpochFile.Canonical(Configuration.Terms)))).Value;
 
     /// <summary>Drafts the next epoch. Omitted settings stay unchanged.</summary>
     /// <param name="current">The current epoch.</param>

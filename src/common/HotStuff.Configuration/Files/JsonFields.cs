@@ -162,9 +162,11 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         _ => GivenText.Shown(value.GetRawText()),
     };
 
-    // Invalid Unicode throws only when a string is read, and not as JsonException.
+    // Invalid Unicode throws only when a string is read, and not as JsonException. Valid UTF-8 can hide it only in escapes.
     private static void ReadAllTexts(ReadOnlySpan<byte> json)
     {
+        if (System.Text.Unicode.Utf8.IsValid(json) && !json.Contains((byte)'\\'))
+            return;
         var reader = new Utf8JsonReader(json);
         while (reader.Read())
         {
