@@ -19,6 +19,8 @@ if (args is ["history", var directory, var blocks])
     return LongHistory.Run(directory, int.Parse(blocks, System.Globalization.CultureInfo.InvariantCulture));
 if (args is [LongHistory.TaskVerb, var task, var files])
     return LongHistory.RunTask(task, files);
+if (args is ["epochs", _, _, _, _])
+    return await ManyEpochs.RunAsync(args[1..]);
 if (args is ["compare", ..])
     return await Comparison.RunAsync(args[1..]);
 if (args is ["persistence", ..])
