@@ -86,19 +86,24 @@ const signedValueShape = (proof, name) => object({
   ...common, block: digest, key: bytes, ...proof.value === undefined ? {} : { value: bytes }, signatures: listOf(object(signed)),
 })(proof, name);
 
-// A quorum of an epoch's validators signs the end of the epoch, which also determines the next validators.
-function follow(chain, epoch, number, handover) {
-  require(epoch.signatures === 'ed25519', 'epochs of this chain end with BLS signatures, which node cannot check: use hotstuff verify');
+function readHandover(handover) {
   let position = 19; // after the tag and the version
   const take = size => handover.subarray(position, position += size);
   const [end, signature] = [take(80), take(take(2).readUInt16BE())]; // epoch, height, closing and opening block
   const body = (take(32), handover.subarray(position));
-  const statement = [tag('hotstuff/end/1'), chain, end, sha256(body)];
+  const [number, height] = [0, 8].map(at => Number(end.readBigInt64BE(at)));
+  return { number, height, signed: Buffer.concat([end, sha256(body)]), signature, body };
+}
+
+// A quorum of an epoch's validators signs the end of the epoch, which also determines the next validators.
+function follow(chain, epoch, { number, signed, signature, body }) {
+  require(epoch.signatures === 'ed25519', 'epochs of this chain end with BLS signatures, which node cannot check: use hotstuff verify');
+  const statement = [tag('hotstuff/end/1'), chain, signed];
   const { validators } = epoch;
   const bitmap = signature.subarray(0, Math.ceil(validators.length / 8));
   const signers = validators.filter((_, i) => bitmap[i >> 3] >> (i & 7) & 1);
   const isQuorum = signers.length === validators.length - mostFaulty(epoch) && signature.length === bitmap.length + 64 * signers.length;
-  require(isQuorum && end.readBigInt64BE() === BigInt(number)
+  require(isQuorum
     && signers.every((signer, i) => isSigned(signer.shareKey, signature.subarray(bitmap.length + 64 * i).subarray(0, 64), ...statement)),
   `the end of epoch ${number} is not signed by a quorum of that epoch`);
 
@@ -110,6 +115,36 @@ function follow(chain, epoch, number, handover) {
   }
   const content = Buffer.concat(parts);
   return JSON.parse(content.subarray(content.indexOf('{"version":')));
+}
+
+// All known epochs and their ends: first those that the genesis file lists, which its reader trusts, and then those of the proof.
+function historyOf(chain, genesis, proof) {
+  const [epochs, ends, trusted] = [[genesis], [], genesis.handovers ?? []];
+  require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
+  for (const end of [...trusted, ...proof.handovers].map(hex).map(readHandover)) {
+    if (ends[end.number]?.signed.equals(end.signed))
+      continue;
+    require(epochs[end.number], `the end of epoch ${ends.length} is missing`);
+    const next = follow(chain, epochs[end.number], end);
+    require(end.number === ends.length, `there are two conflicting histories: the keys of epoch ${end.number} have signed two ends`);
+    epochs.push(next);
+    ends.push(end);
+  }
+  require(epochs[proof.epoch], `the end of epoch ${ends.length} is missing`);
+  return { epochs, ends };
+}
+
+// In an epoch that has ended, signatures count only if it has abandoned nothing, and more than f signers still use their keys.
+function requireInHistory({ epochs, ends }, { epoch: number, height, signatures }) {
+  const [end, latest] = [ends[number], epochs.at(-1)];
+  if (end === undefined)
+    return;
+  require(height <= end.height, `height ${height} of epoch ${number} is not in this chain's history, where that epoch ends at ${end.height}`);
+  require(epochs[number + 1].salvage === undefined,
+    `epoch ${number} ended with a salvage or restore, which may have abandoned height ${height}`);
+  const identityIn = (epoch, replica) => epoch.validators.find(({ index }) => index === replica)?.identityKey;
+  require(signatures.filter(({ replica }) => identityIn(latest, replica) === identityIn(epochs[number], replica)).length > mostFaulty(latest),
+    `the keys of epoch ${number} are retired, so their signatures do not prove height ${height}`);
 }
 
 // More than f validators of the epoch signed, so one of them is honest.
@@ -244,18 +279,13 @@ try {
   require(proof.version === 1 && check, 'the file is neither a receipt nor a proof of version 1');
   hasShape(proof, 'the file');
   require(proof.chainId === chain.toString('hex'), 'it belongs to a different chain than the genesis file');
-  require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
-  const epoch = proof.handovers.reduce((known, handover, number) => follow(chain, known, number, hex(handover)), genesis);
-  // A genesis file may list epochs that its reader trusts. The first 99 bytes of a handover identify the end of its epoch.
-  (genesis.handovers ?? []).forEach((trusted, number) => {
-    require(number < proof.epoch, `epoch ${number} has ended, so its keys may be retired: use hotstuff verify`);
-    require(hex(trusted).subarray(0, 99).equals(hex(proof.handovers[number]).subarray(0, 99)),
-      `there are two conflicting histories: epoch ${number} has another end in the genesis file`);
-  });
-  const named = epoch.stateMachine;
+  const history = historyOf(chain, genesis, proof);
+  const named = history.epochs.at(-1).stateMachine;
   const kind = [undefined, 'kv', 'events', 'stored', 'other'].includes(named) ? named : 'typed';
   require(named === undefined || [undefined, 'other', kind].includes(machine), `the chain's state machine is ${named}`);
-  console.log(`proven: ${check(chain, epoch, proof, machine ?? kind)}`);
+  const proven = check(chain, history.epochs[proof.epoch], proof, machine ?? kind);
+  requireInHistory(history, proof);
+  console.log(`proven: ${proven}`);
 } catch (error) {
   console.error(`not proven: ${error.message}`);
   process.exitCode = 1;

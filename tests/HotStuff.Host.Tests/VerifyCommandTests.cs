@@ -2,6 +2,7 @@ using System.Text;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Crypto.Tests;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Host.Tests;
@@ -119,9 +120,44 @@ public sealed class VerifyCommandTests
         Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
     }
 
-    private static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result)
+    [NodeFact]
+    public async Task Both_verifiers_judge_a_receipt_by_the_epochs_in_a_recent_genesis_file()
     {
-        var content = new ReceiptContent(genesis.ChainId, Epoch.Genesis, new Height(1), new ClientId(1), 1, command, result, [], []);
+        using var directory = new TemporaryDirectory();
+        var (genesis, keys) = KeyGenerator.Create("audit", 1);
+        using var signer = keys[0].CreateSigner();
+        var first = EpochChain.Of(genesis);
+        var second = EndAt(first, 5);
+        var receipt = ReceiptOf(genesis, signer, KeyValueCommand.Put("a"u8, "b"u8), [0], second, height: 8);
+        var salvage = NextEpoch.Draft(second.Latest, salvage: new Salvage(Salvage.FirstView, second.End!.Opening));
+
+        await AssertAsync(EndAt(second, 9), problem: "");
+        await AssertAsync(EndAt(second, 8), problem: "");
+        await AssertAsync(EndAt(second, 7), "height 8 of epoch 1 is not in this chain's history");
+        await AssertAsync(EndAt(second, 9, salvage), "epoch 1 ended with a salvage or restore");
+        await AssertAsync(EndAt(second, 9, second.Renewing(1)), "the keys of epoch 1 are retired");
+        await AssertAsync(EndAt(first, 6), "there are two conflicting histories");
+
+        EpochChain EndAt(EpochChain chain, long height, NextEpoch? next = null) =>
+            chain.EndAt(new Height(height), next ?? NextEpoch.Draft(chain.Latest), [signer]);
+
+        async Task AssertAsync(EpochChain known, string problem)
+        {
+            string[] files = [directory.File("receipt.json"), directory.File("recent.json")];
+            receipt.Save(files[0]);
+            genesis.Trusting(known.Since(Epoch.Genesis)).Save(files[1]);
+            var proven = receipt.Verify(Genesis.Load(files[1]), out var expected);
+            var actual = await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", files);
+            Assert.Equal((problem.Length == 0, problem.Length == 0), (proven is not null, actual.ExitCode == 0));
+            Assert.All([expected, actual.Error], text => Assert.Contains(problem, text, StringComparison.Ordinal));
+        }
+    }
+
+    private static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result, EpochChain? epochs = null, long height = 1)
+    {
+        epochs ??= EpochChain.Of(genesis);
+        var content = new ReceiptContent(
+            genesis.ChainId, epochs.Latest.Epoch, new Height(height), new ClientId(1), 1, command, result, [], [.. epochs.Since(Epoch.Genesis)]);
         var signature = new ReceiptSignature(new ReplicaId(0), [], [], default);
         return new Receipt(content with { Signatures = [signature with { Signature = signer.Sign(content.StatementOf(signature)) }] });
     }
