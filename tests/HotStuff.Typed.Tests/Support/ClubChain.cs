@@ -21,14 +21,16 @@ internal sealed class ClubChain
     private readonly List<(int Version, int Format)> _epochs;
     private int _sequence;
 
-    public ClubChain(IStateMachine machine, int format = 3)
+    public ClubChain(IStateMachine machine, int format = 3, long? quota = null)
     {
         (Machine, _epochs) = (machine, [(1, format)]);
-        State = new ReplicatedState(machine, new ProtocolLimits { TypedFormat = format })
+        State = new ReplicatedState(machine, LimitsOf(format))
         {
             VersionIn = epoch => _epochs[(int)epoch.Number].Version,
-            LimitsIn = epoch => new ProtocolLimits { TypedFormat = _epochs[(int)epoch.Number].Format },
+            LimitsIn = epoch => LimitsOf(_epochs[(int)epoch.Number].Format),
         };
+
+        ProtocolLimits LimitsOf(int typedFormat) => new() { TypedFormat = typedFormat, StorageQuota = quota, ResponseQuota = quota };
     }
 
     public IStateMachine Machine { get; }
