@@ -10,6 +10,7 @@ using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Persistence;
+using HotStuff.Signer;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
 
@@ -71,6 +72,49 @@ public sealed class StoredDataTests : IAsyncLifetime
         await client.SubmitAsync(KeyValueCommand.Increment("visits"u8, 1));
         entries["visits"] = "30";
         Assert.Equal(entries, await EntriesAsync(client));
+    }
+
+    // Each chain has replaced r3 or the keys of r2, has granted rights to alice, and has revoked those of bob. r0 had a signer process.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData("chained-bls")]
+    [InlineData("fast-ed25519")]
+    [InlineData("hotstuff2-ed25519")]
+    public async Task A_chain_of_data_format_2_keeps_its_entries_rights_and_signing_record_and_continues(string name)
+    {
+        var directory = new ClusterDirectory(_files.Extract($"format-2/{name}"));
+        string PathOf(string file) => Path.Combine(directory.Root, file);
+        var genesis = Genesis.Load(directory.GenesisFile);
+        var current = NextEpoch.Load(PathOf("present.json")).Configuration;
+        using (var signed = SigningRecordFile.Open(PathOf("signer-0"), new RecordOwner(genesis.ChainId, new ReplicaId(0))))
+            Assert.NotNull(signed.Record.LastVote);
+
+        foreach (var replica in current.Committee.Members)
+        {
+            var settings = SettingsOf(directory, replica) with
+            {
+                DataDirectory = PathOf($"data-{replica.Index}"),
+                NextEpochFile = genesis.Committee.Contains(replica) ? null : PathOf("present.json"),
+            };
+            _signers.Add(ReplicaKeyFile.LoadOfAnyEpoch(settings.KeyFile, current));
+            _nodes.Add(await ReplicaNode.StartAsync(settings, genesis, _signers[^1], new KeyValueStore(), []));
+        }
+
+        using var alice = ClientCredentials.Load(PathOf("alice.key"), PathOf("alice.grant"));
+        using var bob = ClientCredentials.Load(PathOf("bob.key"), PathOf("bob.grant"));
+        var options = new ClientOptions { Genesis = genesis, ConnectTimeout = Bound };
+        await using var client = await HotStuffClient.ConnectAsync(options with { Credentials = alice });
+
+        var lines = await File.ReadAllLinesAsync(_files.File($"{name}.expected"));
+        Assert.Equal(lines.Select(line => line.Split('\t')).ToDictionary(entry => entry[0], entry => entry[1]), await EntriesAsync(client));
+        var visits = await client.SubmitAsync(KeyValueCommand.Increment("visits"u8, 7));
+        Assert.Equal("35", Text(KeyValueResult.TryRead(visits.Result)!.Value));
+        var denied = await Assert.ThrowsAsync<HotStuffClientException>(async () =>
+        {
+            await using var revoked = await HotStuffClient.ConnectAsync(options with { Credentials = bob });
+            await revoked.SubmitAsync(KeyValueCommand.Put("orders/2"u8, "tea"u8));
+        });
+        Assert.Contains("revoked", denied.Message, StringComparison.Ordinal);
     }
 
     // Each chain has changed its epoch once, the last by a salvage. Replica 2 was killed, and the others were stopped.
