@@ -106,6 +106,7 @@ public sealed partial class Replica
         _options = options;
         _rules = rules;
         _leaders = leaders;
+        Parts = (committee, rules, leaders, signer, options);
         _safety = new SafetyRules(committee, rules, signer, recovered.Record);
         if (recovered.Certificate is { } certificate)
             _safety.Observe(certificate);
@@ -140,6 +141,12 @@ public sealed partial class Replica
 
     /// <summary>The replica's epoch.</summary>
     public Epoch Epoch => _committee.Epoch;
+
+    /// <summary>What the replica was created from, for the test tools that make it Byzantine.</summary>
+    internal (Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, IReplicaSigner Signer, ReplicaOptions Options) Parts
+    {
+        get;
+    }
 
     /// <summary>
     /// The replica that proposes next. That is this view's leader, until this view's block is in the tree. Then it is the next view's

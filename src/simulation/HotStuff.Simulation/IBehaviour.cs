@@ -13,7 +13,16 @@ namespace HotStuff.Simulation;
 /// <param name="Options">Its options.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ByzantineContext(
-    Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, IReplicaSigner Signer, Replica Replica, ReplicaOptions Options);
+    Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, IReplicaSigner Signer, Replica Replica, ReplicaOptions Options)
+{
+    /// <summary>The context of a replica, with the validators, terms and keys of its own epoch.</summary>
+    public static ByzantineContext Of(Replica replica)
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        var (committee, rules, leaders, signer, options) = replica.Parts;
+        return new ByzantineContext(committee, rules, leaders, signer, replica, options);
+    }
+}
 
 /// <summary>Rewrites an honest replica's effects. Independent of the simulator, so real nodes can misbehave too.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

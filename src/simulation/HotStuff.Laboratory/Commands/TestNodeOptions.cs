@@ -29,7 +29,7 @@ internal sealed class TestNodeOptions : INodeExtension
         {
             Settings = setup.Settings with { State = state },
             StateMachine = arguments.GetValue(_typed) ? new Counter() : setup.StateMachine,
-            Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, setup.Settings, setup.Identity, replica),
+            Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, replica),
             Wrap = arguments.GetValue(_dieAt) is { } crash ? store => new CrashingStore(store, crash, OwnProcess.Kill) : null,
         };
     }
@@ -48,17 +48,9 @@ internal sealed class TestNodeOptions : INodeExtension
         },
     };
 
-    private static EffectFilter Filter(string name, NodeSettings settings, ReplicaIdentity identity, Replica replica)
+    private static EffectFilter Filter(string name, Replica replica)
     {
-        var (genesis, signer) = (identity.Genesis, identity.Signer);
-        var behaviour = Behaviours.Create(name, signer.Replica.Index);
-        var self = new ByzantineContext(
-            genesis.Committee,
-            ProtocolRules.Create(genesis.Protocol)!,
-            LeaderElections.Create(genesis.Leaders, genesis.Committee)!,
-            signer,
-            replica,
-            settings.ReplicaOptions(replica.Limits));
+        var (behaviour, self) = (Behaviours.Create(name, replica.Self.Index), ByzantineContext.Of(replica));
         return (happened, effects) => behaviour.Instead(self, happened, effects);
     }
 }
