@@ -36,19 +36,20 @@ internal sealed class OwnReplicaOptions
         var genesis = Genesis.Load(genesisFile);
         var members = genesis.Founders.Select(one => one.Verify(genesisFile));
         var founding = ChainOffer.Of(genesisFile, genesis.Terms, [.. members]);
-        if (arguments.IsGiven(_fingerprints) && !(genesis.Moves.IsEmpty && genesis.Handovers.IsEmpty))
-            throw ProblemException.Usage($"{genesisFile} has new addresses or later epochs, which {_fingerprints.Name} cannot confirm");
         var epochFile = arguments.GetValue(_epoch);
         var next = epochFile is null ? null : NextEpoch.Load(epochFile);
         if (next is not null && next.Configuration.ChainId != genesis.ChainId)
             throw ProblemException.Usage($"{epochFile} and {genesisFile} belong to different chains");
 
+        var trusted = EpochChain.TrustedBy(genesis).Latest;
+        var latest = next?.Configuration.Epoch > trusted.Epoch ? next.Configuration : trusted;
+        // The replica's terms come from the latest epoch, so that must be the one that the fingerprint or digest stands for.
+        if (arguments.IsGiven(_fingerprints) && !(genesis.Moves.IsEmpty && (next?.Describes(latest) ?? genesis.Handovers.IsEmpty)))
+            throw ProblemException.Usage($"{genesisFile} has new addresses or later epochs, which {_fingerprints.Name} cannot confirm");
         var (file, offer) = next is null ? (genesisFile, founding) : (epochFile, ChainOffer.Of(next));
         foreach (var typed in arguments.GetValue(_fingerprints) ?? [])
             Fingerprint.Require(file!, offer.Fingerprint, typed);
 
-        var trusted = EpochChain.TrustedBy(genesis).Latest;
-        var latest = next?.Configuration.Epoch > trusted.Epoch ? next.Configuration : trusted;
         var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, latest.Signatures, Pkcs11Hsm.Shared);
         var validator = latest.Terms.Nodes.FirstOrDefault(one => one.Replica == keys.Replica && keys.HasKeysOf(one))
             ?? throw ProblemException.Usage(

@@ -113,6 +113,7 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_signers.Name} is missing; only a signer process can use keys in a PKCS#11 token");
         own.Genesis.Save(Path.Combine(desk, "genesis.json"));
         var machine = MachineOf(arguments, own.Genesis, own.Validator, own);
+        own.Epoch?.Save(Path.Combine(desk, machine.EpochFileName!));
         return new Deployment(own.Genesis, [(machine, own.Keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
     }
 

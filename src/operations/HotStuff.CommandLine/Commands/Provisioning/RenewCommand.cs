@@ -45,7 +45,7 @@ internal sealed class RenewCommand : HostCommand
         using var authority = KeyFile(_authority, MemberCreateCommand.AuthorityFile) is { } file
             ? ClientKey.Load(file, Pkcs11Hsm.Shared)
             : null;
-        var renewal = new Renewal(genesis.ChainId, issuer, authority, replaced, arguments.GetValue(_days));
+        var renewal = new Renewal(genesis, issuer, authority, replaced, arguments.GetValue(_days));
         if (files.Count(one => !TryRenew(renewal, one)) is var left and > 0)
             throw new ProblemException($"{left} of {files.Count} files were not renewed");
         Console.Out.WriteLine("copy the files to the machines that use them; nothing needs a restart");

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using HotStuff.Client;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Transport;
@@ -11,7 +10,7 @@ namespace HotStuff.CommandLine;
 
 /// <summary>Signs certificates and grants again. The keys stay, so each renewal is one public file that is replaced atomically.</summary>
 /// <remarks>It signs only what the owner has signed before, so a forged file in the folder gains nothing.</remarks>
-internal sealed class Renewal(ChainId chain, CertificateIssuer? issuer, ClientKey? authority, byte[]? replaced, int days)
+internal sealed class Renewal(Genesis genesis, CertificateIssuer? issuer, ClientKey? authority, byte[]? replaced, int days)
 {
     private const int MaxFileBytes = 1024 * 1024;
 
@@ -63,7 +62,7 @@ internal sealed class Renewal(ChainId chain, CertificateIssuer? issuer, ClientKe
 
     private string RenewGrant(string file)
     {
-        var old = GrantFile.Load(file);
+        var (old, chain) = (GrantFile.Load(file), genesis.ChainId);
         if (!old.IsSigned(chain, new ClientKeys().Verify))
             throw new ProblemException("it is not signed for this chain");
         var signer = old.Authority.Span;
@@ -74,6 +73,7 @@ internal sealed class Renewal(ChainId chain, CertificateIssuer? issuer, ClientKe
                 + "or its successor's with --authority and --replaces");
         }
 
+        RetiredAuthority.Reject(genesis, authority);
         var until = old.Expiry > _until ? old.Expiry : _until;
         GrantFile.Save(file, ClientGrant.Create(
             chain, authority.PublicKey.Span, old.ClientKey.Span, old.Name, old.Rights, old.Scope, until, bytes => authority.Sign(bytes)));

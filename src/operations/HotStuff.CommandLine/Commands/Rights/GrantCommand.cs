@@ -55,6 +55,7 @@ internal sealed class GrantCommand : HostCommand
         var names = arguments.IsGiven(_rights) ? arguments.GetRequiredValue(_rights) : RightNames;
         var rights = names.Aggregate(ClientRights.None, (all, right) => all | Enum.Parse<ClientRights>(right, ignoreCase: true));
         using var authority = ClientKey.Load(arguments.GetRequiredValue(_authority)!, Pkcs11Hsm.Shared);
+        RetiredAuthority.Reject(genesis, authority);
         var grant = ClientGrant.Create(
             genesis.ChainId, authority.PublicKey.Span, client, name, rights, scope, until, statement => authority.Sign(statement));
         GrantFile.Save(file, grant);
