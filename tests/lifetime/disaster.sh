@@ -1,0 +1,102 @@
+# All validators are lost, and are restored at new addresses from the last backup, the copies of the archives and any observer.
+
+restores=0
+
+addresses_of() {
+  local owner entries=()
+  for owner in "$@"; do
+    entries+=("${replica[$owner]}=${host[$owner]}")
+  done
+  (IFS=, && echo "${entries[*]}")
+}
+
+event_restore() {
+  local validators=("${members[@]}" "$hostile") keeps_observers=false owner
+  step 'all validators are lost'
+  if by_chance; then back_up alpha; fi
+  if ((${#observers[@]} > 0)) && by_chance; then keeps_observers=true; fi
+  lose_validators
+
+  for owner in "${validators[@]}"; do
+    new_host "$owner"
+  done
+  succeeds alpha hotstuff addresses --genesis genesis.json --move "$(addresses_of "${validators[@]}")" --out moved.json
+  adopt_genesis alpha moved.json
+  combine_copies
+  for owner in "${members[@]}"; do
+    destroy_machine "$owner"
+    provision "$owner"
+    restore_data "$owner"
+  done
+  for owner in "${observers[@]}"; do
+    stop "$owner"
+    deliver_genesis "$owner"
+    $keeps_observers || { as "$owner" rm -r machine/node/data && restore_data "$owner"; }
+  done
+  start "${members[@]}" "${observers[@]}"
+  return_with_lost_blocks
+  salvage
+  rejoin_with_empty_disk
+  back_up alpha
+}
+
+# The payments after the last copy are lost, unless an observer has them.
+lose_validators() {
+  wait_for_payments
+  eventually 'an archive has the last epoch change' has_archived_epoch
+  wait_for_payments
+  crash "${validators[@]}" "${validators[@]/%/-signer}"
+  note halted
+  ask_status
+  restores=$((restores + 1))
+}
+
+# A restore needs a copy of the last epoch, and an archive is about a second behind.
+has_archived_epoch() {
+  copy_archives "${observers[@]}" "${members[@]}"
+  tries alpha hotstuff restore "$work/vault/last.backup" "${archives[@]}" --genesis genesis.json --dry-run &&
+    [[ $said == *"Continue only if epoch $epoch is"* ]]
+}
+
+combine_copies() {
+  local keeper=alpha options=() owner
+  if $keeps_observers; then
+    keeper=${observers[0]}
+    options=(--key "$(key_of "$keeper")")
+    for owner in "${observers[@]:1}"; do
+      stop "$owner"
+      cp -a "$work/$owner/machine/node/data" "$work/$keeper/data-of-$owner"
+      chown -R "$(user_of "$keeper")" "$work/$keeper/data-of-$owner"
+      options+=("data-of-$owner")
+    done
+    options+=(--from "${replica[$keeper]}")
+  fi
+  as "$keeper" rm -f latest.backup
+  succeeds "$keeper" hotstuff restore "$work/vault/last.backup" "${archives[@]}" "${options[@]}" --genesis genesis.json --save latest.backup
+  announcement=$(found_in_said '(The chain will continue from block [^.]*)')
+  note restored "\"height\":$(found_in_said 'All commands up to height ([0-9]+)')"
+  step "$announcement"
+  as "$keeper" find . -maxdepth 1 -name 'data-of-*' -exec rm -r {} +
+  send latest.backup "$keeper" "${members[@]}" "${observers[@]}"
+}
+
+restore_data() {
+  succeeds "$1" hotstuff restore latest.backup --genesis genesis.json --data machine/node/data --lost-chain
+  says "$announcement"
+}
+
+salvage() {
+  local owner
+  for owner in "${members[@]}"; do
+    eventually "$owner responds" responds "$owner"
+  done
+  eventually 'the restored replicas wait for the salvage' status_shows "map(select(.condition == \"awaits_salvage\")) | length >= ${#members[@]}"
+  succeeds alpha hotstuff epoch salvage --genesis genesis.json --backup latest.backup
+  hold_draft alpha
+  approve "${members[@]}"
+  says 'all later blocks are lost'
+  note resuming
+  submit
+  deliver_genesis "${members[@]}" "${observers[@]}"
+  wait_until_ready "${members[@]}" "${observers[@]}"
+}

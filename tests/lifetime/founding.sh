@@ -1,0 +1,83 @@
+# The first year: the release founds the chain, and this build takes it over.
+
+founders=(alpha beta delta gamma)
+
+found_chain() {
+  local owner fingerprint=
+  step "found the chain with $release"
+  members=(alpha beta delta)
+  ledger=version-1
+  for owner in "${founders[@]}"; do
+    create_member "$owner" --authority
+  done
+  for owner in "${founders[@]}"; do
+    send "$owner.member.json" "$owner" alpha "$hostile"
+  done
+  fails "$hostile" cat ../alpha/member.key
+  # Frequent snapshots make replicas prune blocks, and fetch the state after a short absence.
+  succeeds "$hostile" hotstuff member assemble "${founders[@]/%/.member.json}" --chain settlement --snapshot-blocks 200
+  add_owner auditor
+  send genesis.json "$hostile" "${members[@]}" auditor
+  as auditor cp genesis.json first-genesis.json
+  for owner in "${founders[@]}"; do
+    check_offer "$owner" genesis.json
+    fingerprint=${fingerprint:-$(found_in_said 'fingerprint: ([0-9A-Z-]+)')}
+    provision "$owner" --fingerprint "$fingerprint"
+  done
+  start "${founders[@]}"
+  wait_until_ready "${founders[@]}"
+  note_originals
+}
+
+begin_business() {
+  step 'pay, and keep a receipt'
+  start_payer
+  subscribe alpha "$work/companies/alpha"
+  pay alpha beta invoice-1
+  first_payment=$(jq -r .answer.id <<< "$said") first_cents=$last_cents
+  jq .receipt <<< "$said" | as alpha tee receipt.json > /dev/null
+  send receipt.json alpha auditor
+  admit_sleeper
+}
+
+upgrade() {
+  local owner
+  step 'upgrade one replica, roll it back, and upgrade it again'
+  ledger=version-2
+  tool[auditor]=hotstuff
+  launch watcher watch_status
+  install_program "$hostile" "$ledger" hotstuff
+  fill_blocks
+  try_operator_commands
+  install_program "$hostile" version-1 released
+  wait_for_payments
+  stop "$hostile"
+  keep_in_attic
+  upgrade_owner "$hostile" "$rigged"
+
+  step 'upgrade the others'
+  for owner in "${members[@]}"; do
+    upgrade_owner "$owner" "$ledger"
+    wait_for_payments
+  done
+  adopt_new_terms
+  back_up alpha
+  try_to_rob_alpha
+}
+
+# upgrade_owner OWNER PROGRAM: the response quota needs the state on disk.
+upgrade_owner() {
+  add_setting "$1" 'state.store = disk'
+  install_program "$1" "$2" hotstuff
+}
+
+adopt_new_terms() {
+  step 'move to the formats of this build'
+  change_epoch --typed-format 3 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
+}
+
+# This build disseminates the commands of full blocks separately, and the release must still receive complete blocks.
+fill_blocks() {
+  succeeds "$hostile/production/operator" hotstuff bench --payload 1024 --outstanding 2000 --duration 1 --warmup 0 \
+    --genesis genesis.json --client-key client.key --grant client.grant
+}

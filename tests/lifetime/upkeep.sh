@@ -1,0 +1,82 @@
+# What happens to one owner's keys, machine and disks.
+
+# The authority keys that have replaced the first ones.
+declare -A authority=()
+
+event_key() {
+  pick "${members[@]}"
+  local owner=${1:-$picked} key old new
+  step "$owner replaces the keys of its replica and its authority"
+  key=$(key_of "$owner") old=${authority[$owner]:-${company[$owner]}}
+  [ "$owner" != "$hostile" ] || remember_and_restart
+  succeeds "$owner" hotstuff client-key new-authority.key
+  new=$(found_in_said 'public key: ([0-9a-f]{64})')
+  draft "$owner" --rotate "${replica[$owner]}" --replace-authority "$owner=$new"
+  approve_with "$owner" "$key.next"
+  approve "${members[@]}"
+  [ "$owner" != "$hostile" ] || approve "$hostile"
+  as "$owner" cp "$key.next" machine/signer
+  succeeds "$owner" hotstuff renew production --authority new-authority.key --replaces "$old"
+  as "$owner" cp "production/${host[$owner]}/node/client.grant" machine/node
+  submit
+  eventually "$owner uses its new keys" test ! -e "$work/$owner/machine/signer/$key.next"
+  as "$owner" mv "$key.next" "$key"
+  as "$owner" mv new-authority.key authority.key
+  as "$owner" find . \( -name member.key -o -name "$key.epoch-*" \) -not -path './attic/*' -delete
+  authority[$owner]=$new
+}
+
+event_move() {
+  pick "${members[@]}"
+  local owner=${1:-$picked} old new
+  old=${host[$owner]}
+  new_host "$owner"
+  new=${host[$owner]}
+  step "$owner moves to $new"
+  stop "$owner" "$owner-signer"
+  [ "$owner" != "$hostile" ] || keep_in_attic "$old"
+  as "$owner" find machine production/operator \( -name replica.conf -o -name signer.options -o -name node.address \) \
+    -exec sed -i "s/\b${old//./\\.}\b/$new/g" {} +
+  succeeds "$owner" hotstuff certificate "$new" --ca production/operator/ca.key
+  as "$owner" mv "production/$old" "production/$new"
+  as "$owner" cp "$new.pem" "production/$new/node/tls.pem"
+  as "$owner" mv "$new.pem" machine/node/tls.pem
+  as "$owner" mv "$new.key" machine/node/tls.key
+  add_setting "$owner" "moved-to = \"$new\""
+  start "$owner"
+  wait_until_ready "$owner"
+  wait_for_payments
+  change_epoch --move "${replica[$owner]}=$new"
+  as "$owner" sed -i /moved-to/d machine/node/replica.conf
+  deliver_genesis "${members[@]}" "${observers[@]}" "$hostile"
+}
+
+event_disk() {
+  pick "${members[@]}"
+  local owner=${1:-$picked}
+  step "$owner loses its disk"
+  crash "$owner" "$owner-signer"
+  as "$owner" rm -r machine/node/data machine/signer/signer
+  deliver_genesis "$owner"
+  # The command needs a quorum, and the hostile replica may not seem ready at first.
+  if by_chance; then
+    eventually "$owner is seeded" tries "$owner" hotstuff restore "$work/vault/last.backup" --genesis genesis.json --data machine/node/data
+  fi
+  start "$owner"
+  wait_until_ready "$owner"
+}
+
+event_archive() {
+  pick "${members[@]}"
+  local owner=${1:-$picked} size
+  step "the archive's disk of $owner fills up"
+  size=$(size_of "$work/logs/$owner.log")
+  fails "$owner" cp /dev/zero archive/ballast
+  eventually "$owner exits" has_exited "$owner"
+  has_since "$work/logs/$owner.log" "$size" 'cannot be written' || fail "$owner did not say why it exited"
+  ! wait "${pids[$owner]}" || fail "$owner exited with 0, so nothing would restart it"
+  status_shows "any(.id == ${replica[$owner]} and .condition == \"no_answer\")" || fail "status does not miss $owner: $said"
+  as "$owner" rm archive/ballast
+  start "$owner"
+  wait_until_ready "$owner"
+}
