@@ -43,9 +43,16 @@ event_join() {
   start "$owner"
   members+=("$owner")
   approve "${members[@]:2}"
+  eventually "$owner follows the chain" follows "$owner"
   submit
   wait_until_ready "$owner"
   trade_with_alpha "$owner"
+}
+
+# A new replica has blocks only once the others have accepted its connections.
+follows() {
+  responds "$1" && tries "$1" hotstuff epoch status --genesis genesis.json --epoch "$draft_file" --json followers.json &&
+    jq -e 'any(.followers[]; .height > 0)' "$work/$1/followers.json" > /dev/null
 }
 
 event_leave() {
