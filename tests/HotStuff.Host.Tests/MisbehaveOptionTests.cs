@@ -3,7 +3,6 @@ using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
-using HotStuff.Laboratory;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Host.Tests;

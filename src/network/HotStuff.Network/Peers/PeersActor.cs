@@ -28,8 +28,8 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     public const int AnswersPerInterval = 8;
 
     /// <summary>
-    /// Limit of retries per interval, for all validators together. When a large cluster starts, retrying every peer would give busy replicas
-    /// more challenges than they can answer, and the proofs would wait behind them.
+    /// Limit of retries per interval, for all validators together. When a large cluster starts, retrying every peer would give busy
+    /// replicas more challenges than they can answer, and the proofs would wait behind them.
     /// </summary>
     internal const int RetriesPerInterval = 8;
 
