@@ -11,7 +11,7 @@ namespace HotStuff.Cluster.Clients;
 /// </summary>
 internal sealed class BatchAdmission
 {
-    // Each reply builds its receipt tree anew, and a leaf takes about as long as hashing this many bytes.
+    // Each reply builds its receipt tree again, and a leaf takes about as long as hashing this many bytes.
     private const long ReceiptLeafWeight = 4096;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
