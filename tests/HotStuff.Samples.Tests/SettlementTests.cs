@@ -6,7 +6,7 @@ using Settlement;
 
 namespace HotStuff.Samples.Tests;
 
-/// <summary>The rules of the settlement ledger. tests/owners/run.sh runs it with real owners.</summary>
+/// <summary>The rules of the settlement ledger. tests/lifetime.sh runs it with real owners.</summary>
 public sealed class SettlementTests
 {
     private static readonly string Alpha = TestAuthorities.OwnerOf("alpha");

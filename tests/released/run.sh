@@ -2,14 +2,12 @@
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/operate/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
-#     tests/released/run.sh            every release, all replicas, with epoch changes
-#     tests/released/run.sh --short    the latest release, one replica: a minute
-#
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
 # and BASE_PORT=N sets the first of the 500 ports.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
+source tests/released/build.sh
 
 new=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}
 [ -x "$new" ] || fail 'the program is not built (dotnet build -c Release)'
@@ -23,23 +21,6 @@ cleanup() {
   rm -rf "$files"
 }
 trap 'cleanup 2> /dev/null' EXIT
-
-# To save time, builds without the test tools and without ahead-of-time compilation.
-build() {
-  [ ! -x "$released/$1/hotstuff" ] || return 0
-  printf 'building %s\n' "$1"
-  mkdir -p "$files/$1"
-  git archive "$1" | tar -x -C "$files/$1" || fail "the history lacks the commit $1 (git fetch --unshallow)"
-  (cd "$files/$1" && dotnet publish src/HotStuff.Host -c Release -o "$files/built" \
-    -p:RunAnalyzersDuringBuild=false -p:PublishReadyToRun=false -p:Laboratory=false) > "$files/log" || {
-    cat "$files/log"
-    fail "$1 does not build"
-  }
-  mkdir -p "$released"
-  # A move between file systems is not atomic, and an interrupted one must not count as a build.
-  mv "$files/built" "$released/$1.$$"
-  mv "$released/$1.$$" "$released/$1"
-}
 
 start() {
   "$2" node --genesis "$chain/genesis.json" --key "$chain/replica-$1.key" --data "$chain/data-$1" >> "$chain/replica-$1.log" 2>&1 &
@@ -106,7 +87,7 @@ change_epoch() {
 }
 
 begin() {
-  build "$1"
+  build_release "$1" src/HotStuff.Host "$released/$1" "$files"
   old=$released/$1/hotstuff
   chain=$files/chain-$1
   visits=0
@@ -120,14 +101,6 @@ end() {
   for i in 0 1 2 3; do stop "$i"; done
   printf 'passed: %s\n' "$1"
 }
-
-if [ "${1:-}" = --short ]; then
-  begin db3ea218
-  replace 3 "$new"
-  replace 3 "$old"
-  end 'a replica of db3ea218 was upgraded and rolled back'
-  exit
-fi
 
 begin 3908e13
 replace_all "$new"
