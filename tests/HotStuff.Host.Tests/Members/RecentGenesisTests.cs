@@ -20,16 +20,11 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         (await InProcess.RunAsync("provision", "--hosts", "127.0.0.1", "--days", "1", "--program", "/opt/shop/Shop", "--out", In("production"))).Succeeded();
         using var successor = ClientKey.Create(In("new.key"));
         var genesis = Genesis.Load(In(Recent));
-        var first = EpochChain.Of(genesis);
-        var next = NextEpoch.Draft(first.Latest, limits: genesis.Limits with { Authorities = new ClientAuthorities([$"{successor}"]) });
-        var change = next.ToChange(genesis.Limits);
-        var end = new EndStatement(Epoch.Genesis, new Height(5), default, default, change.BodyDigest);
-        using var signer = ReplicaKeyFile.Load(In(ReplicaKey), genesis);
-        var share = new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end)));
-        _epochs = first.Follow(new Handover(new MessageVerifier(genesis).Combine(end, [share]).Certificate!.Value, change))!;
+        _epochs = EpochChain.Of(genesis);
+        var next = NextEpoch.Draft(_epochs.Latest, limits: genesis.Limits with { Authorities = new ClientAuthorities([$"{successor}"]) });
+        AddEpochs(1, () => next);
         next.Save(In("epoch-1.json"));
         NextEpoch.Draft(_epochs.Latest, leaders: "shuffled").Save(In("epoch-2.json"));
-        genesis.Trusting(_epochs.Since(Epoch.Genesis)).Save(In(Recent));
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -90,7 +85,45 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.Equal(NextEpoch.Load(In("epoch-2.json")).Digest, NextEpoch.Load(In("own/operator/epoch-2.json")).Digest);
     }
 
+    [Fact]
+    public async Task The_claim_for_data_has_room_for_the_response_quota_of_the_last_epoch()
+    {
+        AddEpochs(1, () => NextEpoch.Draft(_epochs.Latest, limits: _epochs.Latest.Limits with { ResponseQuota = 10L << 30 }));
+
+        (await ProvisionPodAsync()).Succeeded();
+
+        Assert.Contains("storage: 40Gi", await File.ReadAllTextAsync(In("own/kubernetes.yaml")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_genesis_file_that_overflows_a_Kubernetes_Secret_is_rejected()
+    {
+        AddEpochs(600, () => NextEpoch.Draft(_epochs.Latest));
+
+        Assert.Contains("holds 1 MiB", (await ProvisionPodAsync()).FailedWith(2), StringComparison.Ordinal);
+        Assert.False(Directory.Exists(In("own")));
+    }
+
     private string In(string file) => Path.Combine(_directory.Path, file);
+
+    private void AddEpochs(int count, Func<NextEpoch> draft)
+    {
+        var genesis = Genesis.Load(In(Recent));
+        using var signer = ReplicaKeyFile.Load(In(ReplicaKey), genesis);
+        for (var i = 0; i < count; i++)
+        {
+            var (epoch, change) = (_epochs.Latest.Epoch, draft().ToChange(genesis.Limits));
+            var end = new EndStatement(epoch, new Height(5 * (epoch.Number + 1)), default, default, change.BodyDigest);
+            var share = new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end)));
+            var certificate = MessageVerifier.Create(_epochs.Latest, _epochs.End).Combine(end, [share]).Certificate!.Value;
+            _epochs = _epochs.Follow(new Handover(certificate, change))!;
+        }
+
+        genesis.Trusting(_epochs.Since(Epoch.Genesis)).Save(In(Recent));
+    }
+
+    private Task<ProcessResult> ProvisionPodAsync() => InProcess.RunAsync(
+        "provision", "--genesis", In(Recent), "--key", In(ReplicaKey), "--kubernetes", "--program", "/app/Shop", "--out", In("own"));
 
     private Task<ProcessResult> GrantAsync(string authority) => HotStuffProcess.RunAsync(
         "grant", Convert.ToHexStringLower(GrantFile.Load(In(ServiceGrant)).ClientKey.Span), "--authority", In(authority), "--name", "alice",

@@ -88,7 +88,7 @@ public sealed class PrintedStepTests
         sudo() { "$@"; }
         ssh() { test "$1" = root@a.example; shift; "${@/#\//remote/}"; }
         scp() { cp "${@/#root@a.example:/remote}"; }
-        kubectl() { test "$# $1 $2" = '3 apply -k'; ls "$3/kustomization.yaml" >> used; }
+        kubectl() { test "$# $1 $2 $3" = '4 apply --server-side -k'; ls "$4/kustomization.yaml" >> used; }
         follow() { says ^next hotstuff provision "$@"; eval "$(sed '1,/^next/d' <<< "$said")"; }
 
         follow --hosts a.example --out "bob's site"

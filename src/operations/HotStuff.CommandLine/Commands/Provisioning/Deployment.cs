@@ -60,7 +60,8 @@ internal sealed record Deployment(
         var end = TimeProvider.System.GetUtcNow().AddDays(Days);
         Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(hasGrants ? $", and the rights of {clients}" : "")}");
         var quoted = Shell.Word(directory);
-        var next = IsKubernetes ? [$"kubectl apply -k {quoted}"] : StartOf(machine, $"{quoted}/{machine.Name}");
+        // Without --server-side, kubectl copies each Secret into an annotation, which a genesis file with 35 epochs overflows.
+        var next = IsKubernetes ? [$"kubectl apply --server-side -k {quoted}"] : StartOf(machine, $"{quoted}/{machine.Name}");
         var where = IsKubernetes ? "" : !machine.IsIndependent ? ", for each machine" : $", on {machine.Validator.Address.Host}";
         if (machine.ResponseGibibytes > 0)
             Console.Out.WriteLine($"disk: a typed service needs {machine.ResponseGibibytes} GiB if all members fill their response quota");

@@ -12,6 +12,9 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     /// <summary>A StatefulSet labels its pods with its name, a hyphen and a revision hash of up to 10 characters.</summary>
     public const int MaxName = MaxLabel - 11;
 
+    // Kubernetes' limit for the files of one Secret.
+    private const int MaxSecretBytes = 1024 * 1024;
+
     private const string Manifest = "kubernetes.yaml";
     private const string RestorePatch = "restore.yaml";
 
@@ -47,6 +50,13 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             var own = Path.Combine(folder, machine.Name);
             TextFiles.Create(Path.Combine(own, RestorePatch), jobs.RestorePatch());
             TextFiles.Create(Path.Combine(own, ReplicaMachine.Node, KubernetesJobs.RestoreScript), jobs.RestoreScriptText());
+            if (new DirectoryInfo(Path.Combine(own, ReplicaMachine.Node)).EnumerateFiles().Sum(file => file.Length) > MaxSecretBytes)
+            {
+                throw ProblemException.Usage(
+                    "the genesis file has too many epochs for a Kubernetes Secret, which holds 1 MiB; "
+                    + "use an older genesis file, and the current epoch's file as --epoch");
+            }
+
             if (machine.BackupVolume is not null)
                 objects.AddRange(jobs.BackupClaim(), jobs.BackupCronJob());
         }

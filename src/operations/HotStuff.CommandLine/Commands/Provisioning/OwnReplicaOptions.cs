@@ -45,7 +45,12 @@ internal sealed class OwnReplicaOptions
         var latest = next?.Configuration.Epoch > trusted.Epoch ? next.Configuration : trusted;
         // The replica's terms come from the latest epoch, so that must be the one that the fingerprint or digest stands for.
         if (arguments.IsGiven(_fingerprints) && !(genesis.Moves.IsEmpty && (next?.Describes(latest) ?? genesis.Handovers.IsEmpty)))
-            throw ProblemException.Usage($"{genesisFile} has new addresses or later epochs, which {_fingerprints.Name} cannot confirm");
+        {
+            throw ProblemException.Usage(genesis.Moves.IsEmpty
+                ? $"{genesisFile} has later epochs, which {_fingerprints.Name} cannot confirm without the last one's file as {_epoch.Name}"
+                : $"{genesisFile} has new addresses, which {_fingerprints.Name} cannot confirm");
+        }
+
         var (file, offer) = next is null ? (genesisFile, founding) : (epochFile, ChainOffer.Of(next));
         foreach (var typed in arguments.GetValue(_fingerprints) ?? [])
             Fingerprint.Require(file!, offer.Fingerprint, typed);

@@ -132,15 +132,16 @@ internal sealed class ProvisionCommand : HostCommand
         var ports = validator.Address.Ports;
         var signerPort = ports == PortPlan.Default.Of(0) ? DefaultSignerPort : ports.Command + 1;
         var (archive, backups) = _history.Read(arguments);
+        var latest = own?.Latest ?? EpochConfiguration.Of(genesis);
         return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers) ? signerPort : null, arguments.GetValue(_ipv6))
         {
             IsIndependent = own is not null,
             ArchiveVolume = archive,
             BackupVolume = backups,
             Epoch = own?.Epoch,
+            Limits = latest.Limits,
             Program = ProgramOf(arguments),
-            StateMachine = arguments.IsGiven(_program) ? null
-                : BuiltInMachines.Choose(arguments.GetValue(Machine), own?.Latest ?? EpochConfiguration.Of(genesis)),
+            StateMachine = arguments.IsGiven(_program) ? null : BuiltInMachines.Choose(arguments.GetValue(Machine), latest),
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -30,14 +31,15 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>The epoch that has this replica, if the genesis file does not.</summary>
     public NextEpoch? Epoch { get; init; }
 
+    /// <summary>The limits of the latest known epoch.</summary>
+    public required ProtocolLimits Limits { get; init; }
+
     /// <summary>The path of the program that hosts the replica; null for <c>hotstuff node</c>.</summary>
     public string? Program { get; init; }
 
     /// <summary>The disk space for all members' response quotas, and as much again for compactions and checkpoints.</summary>
     public long ResponseGibibytes =>
-        Program is not null && (Epoch?.Configuration.Limits ?? genesis.Limits) is { ResponseQuota: { } quota } limits
-            ? (2 * quota * (limits.Authorities?.Keys.Length ?? 1)) >> 30
-            : 0;
+        Program is not null && Limits.ResponseQuota is { } quota ? (2 * quota * (Limits.Authorities?.Keys.Length ?? 1)) >> 30 : 0;
 
     /// <summary>The disk space for those quotas in a week of backups, and in the one that is being written.</summary>
     public long BackupResponseGibibytes => BackupVolume is null ? 0 : 8 * ResponseGibibytes / 2;
