@@ -45,6 +45,7 @@ public sealed class ConnectionTests
         using var health = await server.SendAsync(HttpMethod.Get, "/healthz");
 
         Assert.Equal((HttpStatusCode.ServiceUnavailable, HttpStatusCode.OK), (refused.StatusCode, health.StatusCode));
+        Assert.Contains("\"mayHaveRun\":false", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         gateway.Answer();
         foreach (var answer in await Task.WhenAll(waiting))
             answer.Dispose();

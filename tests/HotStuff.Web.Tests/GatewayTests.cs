@@ -270,7 +270,7 @@ public sealed class GatewayTests
         var schemes = description.GetProperty("components").GetProperty("securitySchemes");
         Assert.Equal("bearer", schemes.GetProperty("token").GetProperty("scheme").GetString());
         Assert.Equal(2, description.GetProperty("security").GetArrayLength());
-        Assert.True(description.GetProperty("paths").GetProperty("/kv/{key}").GetProperty("put").GetProperty("responses").TryGetProperty("429", out _));
+        Assert.True(description.GetProperty("paths").GetProperty("/kv/{key}").GetProperty("put").GetProperty("responses").TryGetProperty("503", out _));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -49,7 +50,10 @@ internal sealed class HttpConnections(TimeProvider time)
             if (counts && Interlocked.Increment(ref _busy) > MaxRequests)
             {
                 context.Response.Headers.RetryAfter = "1";
-                var problem = Problems.Of(StatusCodes.Status503ServiceUnavailable, $"too many concurrent requests (limit {MaxRequests})");
+                var problem = CommandProblems.Of(
+                    StatusCodes.Status503ServiceUnavailable,
+                    nameof(ClientFailure.Overloaded),
+                    $"too many concurrent requests (limit {MaxRequests})");
                 await problem.ExecuteAsync(context);
                 return;
             }

@@ -19,9 +19,6 @@ namespace HotStuff.Web;
 /// </summary>
 internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfiguration> present)
 {
-    /// <summary>Further concurrent requests are rejected.</summary>
-    public const int MaxInFlight = 1024;
-
     private const string Bytes = "application/octet-stream";
     private const string Json = "application/json";
     private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result.";
@@ -29,16 +26,18 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     // Kestrel's limit includes the framing of chunks. A chunk of one byte has a digit and two line ends.
     private const long MaxChunkedBytesPerByte = 6;
 
-    private int _inFlight;
-
     /// <summary>One client session. All HTTP callers share it and its rights.</summary>
-    public static ReconnectingClient Connect(Genesis genesis, ClientCredentials? credentials) => new(new ClientOptions
+    public static ReconnectingClient Connect(IOperatedNode node, ClientCredentials? credentials)
     {
-        Genesis = genesis,
-        Credentials = credentials,
-        ConnectTimeout = TimeSpan.FromSeconds(5),
-        OverallTimeout = TimeSpan.FromSeconds(15),
-    });
+        var options = new ClientOptions
+        {
+            Genesis = node.Genesis,
+            Credentials = credentials,
+            ConnectTimeout = TimeSpan.FromSeconds(5),
+            OverallTimeout = TimeSpan.FromSeconds(15),
+        };
+        return new ReconnectingClient(options) { RecentGenesis = () => (node as IEpochNode)?.RecentGenesis };
+    }
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -73,12 +72,11 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         .ProducesProblem(StatusCodes.Status400BadRequest)
         .ProducesProblem(StatusCodes.Status401Unauthorized)
         .ProducesProblem(StatusCodes.Status403Forbidden)
-        .ProducesProblem(StatusCodes.Status429TooManyRequests)
         .ProducesProblem(StatusCodes.Status503ServiceUnavailable)
         .ProducesProblem(StatusCodes.Status504GatewayTimeout);
 
     private Task<IResult> GetAsync(
-        HttpContext context, string? key, string read = "linearizable", string? receipt = null) => AnswerAsync(context, async () =>
+        HttpContext context, string? key, string read = "linearizable", string? receipt = null) => AnswerAsync(async () =>
     {
         if (Key(context) is not { } bytes)
             return BadKey(key);
@@ -110,7 +108,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         }
     });
 
-    private Task<IResult> PutAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(context, async () =>
+    private Task<IResult> PutAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(async () =>
     {
         if (Key(context) is not { } bytes)
             return BadKey(key);
@@ -131,12 +129,12 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         return put.HadValue ? TypedResults.NoContent() : TypedResults.StatusCode(StatusCodes.Status201Created);
     });
 
-    private Task<IResult> DeleteAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(context, async () =>
+    private Task<IResult> DeleteAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(async () =>
         Key(context) is not { } bytes ? BadKey(key)
         : receipt is not null ? await ProveAsync(context, KeyValueCommand.Delete(bytes), receipt)
         : OfStore(await SubmitAsync(context, KeyValueCommand.Delete(bytes))));
 
-    private Task<IResult> PostAsync(HttpContext context, string? receipt = null) => AnswerAsync(context, async () =>
+    private Task<IResult> PostAsync(HttpContext context, string? receipt = null) => AnswerAsync(async () =>
         await BodyAsync(context) is not { } command ? TooLarge()
         : receipt is not null ? await ProveAsync(context, command, receipt)
         : TypedResults.Bytes(await SubmitAsync(context, command), Bytes));
@@ -190,18 +188,8 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     private void Confirm(HttpContext context) =>
         context.Response.Headers["X-HotStuff-Replies"] = present().Committee.OneHonest.ToString(CultureInfo.InvariantCulture);
 
-    private async Task<IResult> AnswerAsync(HttpContext context, Func<Task<IResult>> answer)
+    private async Task<IResult> AnswerAsync(Func<Task<IResult>> answer)
     {
-        if (Interlocked.Increment(ref _inFlight) > MaxInFlight)
-        {
-            Interlocked.Decrement(ref _inFlight);
-            context.Response.Headers.RetryAfter = "1";
-            return CommandProblems.Of(
-                StatusCodes.Status429TooManyRequests,
-                nameof(ClientFailure.Overloaded),
-                $"too many concurrent requests (limit {MaxInFlight}); this one was not sent");
-        }
-
         try
         {
             return await answer();
@@ -216,10 +204,6 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
             return exception.StatusCode == StatusCodes.Status413PayloadTooLarge
                 ? TooLarge()
                 : Problems.Of(exception.StatusCode, exception.Message);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _inFlight);
         }
     }
 
