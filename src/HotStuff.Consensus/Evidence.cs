@@ -6,7 +6,16 @@ namespace HotStuff.Consensus;
 /// <param name="Culprit">Their signer.</param>
 /// <param name="View">Their view, or 0.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Evidence(ReplicaId Culprit, View View);
+public abstract record Evidence(ReplicaId Culprit, View View)
+{
+    /// <summary>The statements' epoch. Evidence of a key in two processes has none.</summary>
+    internal Epoch? Epoch => this switch
+    {
+        DoubleVote votes => votes.First.Epoch,
+        DoubleProposal proposals => proposals.First.Epoch,
+        _ => null,
+    };
+}
 
 /// <summary>Two proposals of one view.</summary>
 /// <param name="First">First proposal; its phase is meaningless.</param>

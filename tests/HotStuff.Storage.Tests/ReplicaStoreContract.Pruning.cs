@@ -68,7 +68,6 @@ public abstract partial class ReplicaStoreContract
     {
         Assert.True(Store.Keep(Double(replica: 1, view: 1)));
         Assert.False(Store.Keep(Double(replica: 1, view: 1)));
-        Assert.True(Store.Keep(new DoubleProcess(new ReplicaId(1), 5, 6)));
         for (var view = 2; view < 2 * IEvidenceStore.MaxPerReplica; view++)
             Store.Keep(Double(replica: 1, view));
         Assert.True(Store.Keep(Double(replica: 2, view: 1)));
@@ -77,10 +76,28 @@ public abstract partial class ReplicaStoreContract
         Assert.Equal(Double(replica: 2, view: 1), Store.Evidence[^1]);
     }
 
-    private protected static DoubleVote Double(int replica, long view)
+    [Fact]
+    public void Evidence_of_earlier_epochs_does_not_hide_a_new_offence()
+    {
+        for (var view = 1; view <= IEvidenceStore.MaxPerReplica; view++)
+            Store.Keep(Double(replica: 1, view));
+
+        Assert.True(Store.Keep(Double(replica: 1, view: 1, epoch: 1)));
+        Assert.True(Store.Keep(new DoubleProcess(new ReplicaId(1), 5, 6)));
+    }
+
+    [Fact]
+    public void Each_pair_of_processes_with_one_key_is_evidence_once()
+    {
+        Assert.True(Store.Keep(new DoubleProcess(new ReplicaId(1), 5, 6)));
+        Assert.False(Store.Keep(new DoubleProcess(new ReplicaId(1), 6, 5)));
+        Assert.True(Store.Keep(new DoubleProcess(new ReplicaId(1), 7, 8)));
+    }
+
+    private protected static DoubleVote Double(int replica, long view, long epoch = 0)
     {
         Vote Vote(byte block) => new(
-            new VoteStatement(Epoch.Genesis, new View(view), new BlockId(Digest.Of([block])), Phase.Generic),
+            new VoteStatement(new Epoch(epoch), new View(view), new BlockId(Digest.Of([block])), Phase.Generic),
             new SignatureShare(new ReplicaId(replica), new Signature(new[] { block })));
         return new DoubleVote(Vote(1), Vote(2));
     }

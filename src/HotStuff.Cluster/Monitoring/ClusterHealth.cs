@@ -46,7 +46,7 @@ internal sealed record ClusterHealth(
         var epoch = node.Configuration;
         var withWorkingPeers = report with { Status = report.Status with { PeersProven = epoch.Committee.Size }, Stalled = null };
         var own = Readiness.Of(node, withWorkingPeers);
-        var culprits = node.Evidence.Where(evidence => EpochOf(evidence) == epoch.Epoch).Select(evidence => evidence.Culprit).ToHashSet();
+        var culprits = node.Evidence.Where(evidence => evidence.Epoch == epoch.Epoch).Select(evidence => evidence.Culprit).ToHashSet();
         var validators = epoch.Validators.Select(validator => (validator.Replica, State: StateOf(validator.Replica))).ToList();
         var working = validators.Count(validator => validator.State == ValidatorState.Working);
         var verdict = working < epoch.Committee.Quorum ? HealthVerdict.NoQuorum
@@ -62,12 +62,4 @@ internal sealed record ClusterHealth(
             : own.IsReady ? ValidatorState.Working
             : ValidatorState.NotReady;
     }
-
-    // Evidence of a key in two processes has no epoch, and remains after the second process has ended.
-    private static Epoch? EpochOf(Evidence evidence) => evidence switch
-    {
-        DoubleVote votes => votes.First.Epoch,
-        DoubleProposal proposals => proposals.First.Epoch,
-        _ => null,
-    };
 }

@@ -108,7 +108,7 @@ internal sealed class StatusReporter(
             EvidenceCount = evidence.Count,
             Resources = Resources(usage),
             Evidence = inquiry.WithEvidence
-                ? [.. evidence.Take(NodeStatus.MaxEvidence)
+                ? [.. evidence.TakeLast(NodeStatus.MaxEvidence)
                     .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
                 : [],
         };

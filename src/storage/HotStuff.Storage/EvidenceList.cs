@@ -23,12 +23,15 @@ internal sealed class EvidenceList
         ArgumentNullException.ThrowIfNull(evidence);
         lock (_gate)
         {
-            var same = _all.Where(one => one.Culprit == evidence.Culprit).ToList();
-            if (same.Count >= IEvidenceStore.MaxPerReplica
-                || same.Exists(one => one.View == evidence.View && one.GetType() == evidence.GetType()))
+            var same = _all.Where(one => one.Culprit == evidence.Culprit && one.Epoch == evidence.Epoch).ToList();
+            if (same.Count >= IEvidenceStore.MaxPerReplica || same.Exists(one => IsSameOffence(one, evidence)))
                 return null;
             _all.Add(evidence);
             return _all.Count - 1;
         }
     }
+
+    private static bool IsSameOffence(Evidence one, Evidence other) => (one, other) is (DoubleProcess a, DoubleProcess b)
+        ? (a.First, a.Second) == (b.First, b.Second) || (a.First, a.Second) == (b.Second, b.First)
+        : one.View == other.View && one.GetType() == other.GetType();
 }

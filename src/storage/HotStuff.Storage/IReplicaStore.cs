@@ -55,14 +55,15 @@ public interface IBlockStore
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEvidenceStore
 {
-    /// <summary>Maximum entries per culprit; later ones are dropped.</summary>
+    /// <summary>Maximum entries per culprit and epoch, and per culprit for <see cref="DoubleProcess"/>. More are dropped.</summary>
     const int MaxPerReplica = 100;
 
     /// <summary>All evidence, oldest first.</summary>
     IReadOnlyList<Evidence> Evidence { get; }
 
     /// <summary>
-    /// Stores evidence without an fsync. False for a duplicate kind, culprit and view, or beyond <see cref="MaxPerReplica"/>.
+    /// Stores evidence without an fsync. False beyond <see cref="MaxPerReplica"/>, and for a duplicate: the same kind and culprit in the
+    /// same epoch and view, or with the same two processes.
     /// </summary>
     bool Keep(Evidence evidence);
 }
