@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
@@ -15,6 +16,11 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     private Task<HotStuffClient>? _attempt;
 
     internal ClientOptions Options => options;
+
+    /// <summary>
+    /// The genesis with the epochs that a replica in this process knows, if there is one. The replicas in the file may all have moved.
+    /// </summary>
+    internal Func<Genesis?> RecentGenesis { get; init; } = () => null;
 
     HostRuntime IHostedClient.Runtime => options.Runtime;
 
@@ -137,7 +143,8 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         try
         {
             _closed.Token.ThrowIfCancellationRequested();
-            return _client ??= await HotStuffClient.ConnectAsync(options, _closed.Token);
+            return _client ??= await HotStuffClient.ConnectAsync(
+                options with { Genesis = RecentGenesis() ?? options.Genesis }, _closed.Token);
         }
         catch (OperationCanceledException exception) when (_closed.IsCancellationRequested)
         {

@@ -104,6 +104,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     IReadOnlyList<UnverifiedMember> IEpochNode.Founders => Genesis.Founders;
 
+    Genesis IEpochNode.RecentGenesis => _opened.Epochs.Known.AddTo(Genesis);
+
     bool IEpochNode.IsRemovedObserver => _opened.Epochs.IsRemovedObserver;
 
     Validator IEpochNode.Locate(Validator validator) =>

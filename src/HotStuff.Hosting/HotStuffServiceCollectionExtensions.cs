@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
@@ -39,8 +40,16 @@ public static class HotStuffServiceCollectionExtensions
             .Configure<IConfiguration>((options, configuration) => ClientSection.Read(configuration, options))
             .Configure(configure ?? (_ => { }));
         services.TryAddSingleton<ClientConfiguration>();
-        services.TryAddSingleton<IHotStuffClient>(
-            provider => new ReconnectingClient(provider.GetRequiredService<ClientConfiguration>().Read()));
+        services.TryAddSingleton<IHotStuffClient>(provider =>
+        {
+            // A client with a genesis file of its own may use another chain than the host's replica.
+            var hasOwnFile = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.GenesisFile is not null;
+            var replica = hasOwnFile ? null : provider.GetService<ReplicaService>();
+            return new ReconnectingClient(provider.GetRequiredService<ClientConfiguration>().Read())
+            {
+                RecentGenesis = () => (replica?.Replica?.Node as IEpochNode)?.RecentGenesis,
+            };
+        });
         AddGrant(services);
         return services.AddHostedService<ClientCheck>();
     }

@@ -28,6 +28,29 @@ public sealed class RunningHostTests : IDisposable
     }
 
     [Fact]
+    public async Task The_client_finds_replicas_that_have_left_the_addresses_in_the_genesis_file()
+    {
+        var moved = _chain.Genesis.Validators[0] with { Address = PortPlan.From(FreePorts.BasePort(1)).Local(0) };
+        NextEpoch next;
+        using (var signer = ReplicaKeyFile.Load(_chain.KeyFile(0), _chain.Genesis))
+            next = NextEpoch.Draft(EpochConfiguration.Of(_chain.Genesis), [moved]).Approve(signer);
+        using (var before = _chain.Host())
+        {
+            await before.StartAsync();
+            var node = before.Services.GetRequiredService<ReplicaService>().Replica!.Node;
+            await Eventually.Holds(() => node.Propose(next) is null);
+            await Eventually.Holds(() => node.Configuration.Epoch == next.Configuration.Epoch);
+            await before.StopAsync();
+        }
+
+        using var host = _chain.Host();
+        await host.StartAsync();
+
+        Assert.Equal(5, await Counter.AddAsync(host.Services.GetRequiredService<IHotStuffClient>(), 5));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task A_host_with_a_signer_is_disposed_without_an_exception()
     {
         var socket = _chain.File("signer.sock");

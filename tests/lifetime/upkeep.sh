@@ -48,7 +48,7 @@ event_move() {
   wait_for_payments
   change_epoch --move "${replica[$owner]}=$new"
   as "$owner" sed -i /moved-to/d machine/node/replica.conf
-  deliver_genesis "${members[@]}" "${observers[@]}" "$hostile"
+  deliver_genesis "$owner"
 }
 
 event_disk() {

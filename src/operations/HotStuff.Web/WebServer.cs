@@ -65,7 +65,7 @@ public sealed class WebServer : IAsyncDisposable
         files,
         node,
         settings.Port == 0 ? node.Description.Address.Ports.Http : settings.Port,
-        settings.Gateway ? GatewayEndpoints.Connect(node.Genesis, files.Credentials) : null,
+        settings.Gateway ? GatewayEndpoints.Connect(node, files.Credentials) : null,
         TimeProvider.System,
         cancellation);
 

@@ -14,6 +14,9 @@ internal interface IEpochNode : IOperatedNode
 
     IReadOnlyList<UnverifiedMember> Founders => [];
 
+    /// <summary>The genesis with all epochs that this node knows.</summary>
+    Genesis RecentGenesis => Genesis;
+
     /// <summary>Whether this node was an observer, and has been removed. The validators send it nothing any more.</summary>
     bool IsRemovedObserver => false;
 

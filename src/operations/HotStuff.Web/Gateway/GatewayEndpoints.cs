@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Web;
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using Microsoft.AspNetCore.Builder;
