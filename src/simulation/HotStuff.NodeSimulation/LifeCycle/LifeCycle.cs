@@ -85,7 +85,7 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         {
             PagedCheckpoints = Current.Limits is { SignedCommands: true, PagedCheckpoints: false } && !world.Plan.IsPlain,
             MaxBlockCommands = dice.Pick([64, 4000]),
-            TypedFormat = world.Plan.IsTyped ? ProtocolLimits.LatestTypedFormat : Current.Limits.TypedFormat,
+            TypedFormat = Current.Limits.SignedCommands ? ProtocolLimits.LatestTypedFormat : Current.Limits.TypedFormat,
             // Never reached, so the workload's checks still hold, but all nodes must agree on the accounts.
             StorageQuota = world.Plan.IsTyped && Current.Limits.StorageQuota is null ? ProtocolLimits.MaxStorageQuota : null,
             ResponseQuota = world.Plan.IsTyped && Current.Limits.ResponseQuota is null ? ProtocolLimits.MaxStorageQuota : null,

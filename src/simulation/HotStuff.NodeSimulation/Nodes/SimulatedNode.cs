@@ -212,15 +212,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
 
     private EffectFilter Misbehave(Replica replica)
     {
-        var epoch = world.Operator.Epochs[(int)replica.Epoch.Number];
         var behaviour = Behaviours.Create(Behaviour!, machine.Dice.Below(int.MaxValue));
-        var self = new ByzantineContext(
-            epoch.Committee,
-            ProtocolRules.Create(epoch.Protocol)!,
-            LeaderElections.Create(epoch.Leaders, epoch.Committee)!,
-            Keys[0],
-            replica,
-            Settings.ReplicaOptions(replica.Limits));
+        var self = ByzantineContext.Of(replica);
         return (happened, effects) => behaviour.Instead(self, happened, effects);
     }
 

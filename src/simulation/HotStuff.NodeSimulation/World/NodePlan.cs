@@ -88,8 +88,7 @@ internal sealed record NodePlan
     /// <summary>The tactics of the fault <c>member</c>.</summary>
     public required Tactics Tactics { get; init; }
 
-    private string MachineName =>
-        IsTyped ? $"typed format {Limits.TypedFormat}" : IsPlain ? "plain" : IsEventStore ? "event store" : "key-value store";
+    private string MachineName => IsTyped ? "typed" : IsPlain ? "plain" : IsEventStore ? "event store" : "key-value store";
 
     public static NodePlan Draw(Dice dice, NodeSpec spec)
     {
@@ -103,7 +102,7 @@ internal sealed record NodePlan
         {
             SignedCommands = isSigned,
             BatchDigests = isSigned && dice.Chance(850),
-            TypedFormat = !isTyped ? 1 : spec.Service?.TypedFormat ?? dice.Below(1000) switch { < 400 => 3, < 750 => 2, _ => 1 },
+            TypedFormat = !isSigned ? 1 : spec.Service?.TypedFormat ?? dice.Below(1000) switch { < 400 => 3, < 750 => 2, _ => 1 },
             // Without a snapshot, an absent replica must fetch all the blocks that it has missed.
             SnapshotBlocks = faults.Exists(fault => fault.Kind == NodeFaults.Absence) ? 1000
                 : faults.Exists(NeedsPruning) ? MinSnapshotBlocks
@@ -161,7 +160,7 @@ internal sealed record NodePlan
     };
 
     public override string ToString() =>
-        $"{Replicas} replicas, {Protocol}, {MachineName}, {(HasArchives ? "with" : "no")} archives, "
+        $"{Replicas} replicas, {Protocol}, {MachineName}, typed format {Limits.TypedFormat}, {(HasArchives ? "with" : "no")} archives, "
         + $"{(Limits.SignedCommands ? "signed" : "unsigned")} commands, {(HasAuthorities ? "with" : "no")} authorities, "
         + $"{(Limits.PagedCheckpoints ? "incremental" : "full")} snapshots every {Limits.SnapshotBlocks} blocks, "
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
