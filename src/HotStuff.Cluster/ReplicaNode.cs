@@ -106,7 +106,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     Genesis IEpochNode.RecentGenesis => _opened.Epochs.Known.AddTo(Genesis);
 
-    bool IEpochNode.IsRemovedObserver => _opened.Epochs.IsRemovedObserver;
+    bool IEpochNode.IsRemoved => _opened.Epochs.IsRemoved;
 
     Validator IEpochNode.Locate(Validator validator) =>
         validator.Replica == Self ? Description : _opened.Epochs.Addresses.Present(validator);

@@ -59,6 +59,13 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["member: notices"],
             ["Recovers"]) { FirstSeed = 109 },
         new(
+            "a removed validator still gets the proposals",
+            "src/HotStuff.Cluster/Actors/Consensus/PersistAndSend/EffectInterpreter.cs",
+            " && !_isRemoved(link.Address.Replica)",
+            "",
+            ["member: removal"],
+            ["CutOff"]),
+        new(
             "one replica's claim decides the chain's height",
             "src/HotStuff.Client/ChainStatus.cs",
             ".Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis)",

@@ -230,6 +230,22 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
+    public void A_store_that_ends_at_a_height_serves_no_later_block_or_snapshot()
+    {
+        var (peer, height) = (new ReplicaId(1), Newest.Stored.Manifest.Height);
+        var manifest = new SyncRequest.Manifest(Newest.Stored.Manifest.Digest, Piece: 0);
+        var range = new SyncRequest.Range(new Height(1), Count: 100, MaxBytes: int.MaxValue);
+
+        Assert.False(((SyncResponse.Piece)UpTo(height, [Newest]).Answer(peer, manifest)).Bytes.IsEmpty);
+        Assert.True(((SyncResponse.Piece)UpTo(new Height(height.Number - 1), [Newest]).Answer(peer, manifest)).Bytes.IsEmpty);
+        // Block 5 certifies block 4.
+        Assert.Equal(4, ((SyncResponse.Range)UpTo(new Height(5), []).Answer(peer, range)).OldestFirst.Length);
+
+        static SyncServer UpTo(Height last, List<Snapshot> snapshots) =>
+            new(new StoreUpTo(new Peer { Snapshots = snapshots }, last), _ => Limits, _ => int.MaxValue, served: null);
+    }
+
+    [Fact]
     public void A_request_for_a_piece_of_a_manifest_costs_no_copy_of_the_manifest()
     {
         var server = new SyncServer(new Peer { Snapshots = [Newest] }, _ => Limits, _ => 1, served: null);

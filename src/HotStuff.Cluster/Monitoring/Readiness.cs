@@ -39,8 +39,8 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
             return new($"it diverged from other replicas at block {diverged.Number}", Diverged);
         var committee = node.Configuration.Committee;
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
-        if (node is IEpochNode { IsRemovedObserver: true })
-            return new($"it was removed as an observer, and receives no more blocks", NotInEpoch);
+        if (node is IEpochNode { IsRemoved: true })
+            return new($"it was removed from the chain, and receives no more blocks", NotInEpoch);
         if (!committee.Contains(node.Self) && !isObserver)
             return new($"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain", NotInEpoch);
         // An observer needs only one honest source.

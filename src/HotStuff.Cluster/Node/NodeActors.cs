@@ -300,6 +300,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Backend = _backend,
             Served = _served,
             Observers = _epochs.Known.Observers,
+            LastHeightOf = _epochs.Known.LastHeightOf,
             Peers = peers,
             Counters = Counters,
         });

@@ -13,7 +13,7 @@ public sealed record NodeStatus
     /// <summary>The current epoch.</summary>
     public Epoch Epoch { get; init; }
 
-    /// <summary>False for a future or former validator that only follows the chain.</summary>
+    /// <summary>False for a future validator, which only follows the chain, and for a former one.</summary>
     public bool IsValidator { get; init; } = true;
 
     /// <summary>The current view.</summary>

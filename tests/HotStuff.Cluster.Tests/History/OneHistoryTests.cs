@@ -94,7 +94,19 @@ public sealed class OneHistoryTests : IDisposable
         var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), recent, own, _store, new(recent, []), null, 1, HostRuntime.Default);
 
         Assert.Equal(self, epochs.Self);
-        Assert.True(epochs.IsRemovedObserver);
+        Assert.True(epochs.IsRemoved);
+    }
+
+    [Fact]
+    public void A_removed_validator_may_read_up_to_the_end_of_its_last_epoch()
+    {
+        var first = Chain.First.Latest;
+        var (blocks, without) = Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Take(3)));
+        var later = without.EndAt(Chain.Child(blocks[^1]), NextEpoch.Draft(without.Latest), Chain.Signers.Take(3).ToList());
+
+        var known = new KnownEpochs(Chain.Trusting(later), []);
+
+        Assert.Equal([null, without.End!.Statement.Height, null], Enumerable.Range(2, 3).Select(i => known.LastHeightOf(new ReplicaId(i))));
     }
 
     [Fact]

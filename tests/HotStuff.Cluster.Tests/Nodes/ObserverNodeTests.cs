@@ -33,7 +33,7 @@ public sealed class ObserverNodeTests
         await Eventually.Holds(async () => (await observer.ReportAsync(false, default)).Status.PeersProven == 0);
         Assert.False(await IsReadyAsync(observer));
         // The validators may cut it off before it learns of the epoch.
-        Assert.Matches("^(it was removed as an observer|0 peers)", Readiness.Of(observer, await observer.ReportAsync(false, default)).Reason);
+        Assert.Matches("^(it was removed from the chain|0 peers)", Readiness.Of(observer, await observer.ReportAsync(false, default)).Reason);
     }
 
     [Fact]

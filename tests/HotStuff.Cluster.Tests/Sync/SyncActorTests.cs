@@ -47,6 +47,19 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
+    public void A_removed_peer_gets_no_block_above_the_end_of_its_last_epoch()
+    {
+        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup().Convert() with { LastHeightOf = _ => new Height(7) }));
+        actor.Tell(Changed(Proven(1, _peers[1])));
+        _store.Put(_blocks);
+
+        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 1, _blocks[7].Id, new Height(5), 100_000));
+        Answered(more: false);
+        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 2, _blocks[6].Id, new Height(5), 100_000));
+        Answered(more: false, 7, 6);
+    }
+
+    [Fact]
     public void A_flooding_peer_gets_a_limited_number_of_responses_per_interval_and_a_bounded_queue()
     {
         _store.Put(_blocks);
@@ -272,17 +285,19 @@ public sealed class SyncActorTests : ActorTests
         Assert.All(_peers[1..], peer => Sent<RangeRequest>(peer));
     }
 
+    private SyncActor.Setup Setup(int maxResponseBytes = 100_000, int maxBlocks = 1000) => new(
+        new ReplicaId(0),
+        TestValidators.Four.Genesis.ChainId,
+        _store,
+        new MessageVerifier(TestValidators.Four.Genesis),
+        TestValidators.Limits,
+        new SyncSettings(maxResponseBytes, Timeout, maxBlocks),
+        _peers[0],
+        _counters);
+
     private IActorRef Start(int maxResponseBytes = 100_000, int maxBlocks = 1000)
     {
-        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
-            new ReplicaId(0),
-            TestValidators.Four.Genesis.ChainId,
-            _store,
-            new MessageVerifier(TestValidators.Four.Genesis),
-            TestValidators.Limits,
-            new SyncSettings(maxResponseBytes, Timeout, maxBlocks),
-            _peers[0],
-            _counters)));
+        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup(maxResponseBytes, maxBlocks)));
         Assert.Equal(actor, _peers[0].ExpectMsg<PeersActor.Subscribe>().Subscriber);
         return actor;
     }

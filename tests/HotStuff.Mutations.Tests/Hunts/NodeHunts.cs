@@ -18,6 +18,7 @@ internal static class NodeHunts
         ["member: old disk"] = () => SearchAll(Tactics.OldDisk, HasDisaster),
         ["member: connections"] = () => SearchAll(Tactics.Connections, _ => true),
         ["member: guests"] = () => SearchAll(Tactics.Guests, _ => true),
+        ["member: removal"] = () => SearchAll(default, HasAdmission),
         // A mutant that takes notices from guests also sends blocks to them.
         ["member: notices"] = () => SearchAll(Tactics.Guests | Tactics.Notices, HasAdmission, ignored: Checks.Bounded),
     };

@@ -20,7 +20,7 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
         switch (message)
         {
             case Relay relay:
-                EffectInterpreter.SendToEach(_peers.ConnectedObservers, relay.Message);
+                EffectInterpreter.SendToEach(_peers.ConnectedObservers.Where(link => !relay.IsRemoved(link.Address.Replica)), relay.Message);
                 break;
             case PeersChanged changed:
                 _peers = changed.Peers;
@@ -32,7 +32,8 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
     }
 
     /// <summary>A broadcast. It counts as peer traffic, so that the mailbox bounds it.</summary>
-    internal sealed record Relay(ConsensusMessage Message) : IPeerTraffic
+    /// <remarks>The link of a removed observer ends only after the next epoch has begun.</remarks>
+    internal sealed record Relay(ConsensusMessage Message, Func<ReplicaId, bool> IsRemoved) : IPeerTraffic
     {
         public int Size => (Message as Proposal)?.Block.Size ?? 0;
     }

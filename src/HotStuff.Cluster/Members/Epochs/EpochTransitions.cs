@@ -23,7 +23,7 @@ internal sealed class EpochTransitions(
         epochs.Enter(current);
         NodeOwners.Set(system, genesis.NamesIn(current.Configuration));
         system.Log.Info(
-            epochs.IsRemovedObserver ? "epoch {0} begins with {1}; this observer was removed, and receives no more blocks"
+            current.Configuration.HasRemoved(self) ? "epoch {0} begins with {1}; this node was removed, and receives no more blocks"
                 : current.Configuration.Find(self) is null ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,

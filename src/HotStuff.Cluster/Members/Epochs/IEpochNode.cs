@@ -17,8 +17,8 @@ internal interface IEpochNode : IOperatedNode
     /// <summary>The genesis with all epochs that this node knows.</summary>
     Genesis RecentGenesis => Genesis;
 
-    /// <summary>Whether this node was an observer, and has been removed. The validators send it nothing any more.</summary>
-    bool IsRemovedObserver => false;
+    /// <summary>Whether an epoch has removed this node. The validators send it no later blocks.</summary>
+    bool IsRemoved => false;
 
     /// <summary>Returns a validator with the address at which this node looks for it.</summary>
     Validator Locate(Validator validator) => validator;

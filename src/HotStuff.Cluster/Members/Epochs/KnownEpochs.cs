@@ -68,6 +68,16 @@ internal sealed class KnownEpochs
     /// <summary>Whether a replica is a past, current or proposed validator or observer.</summary>
     public bool MaySpeak(ReplicaId replica) => _speakers.Contains(replica);
 
+    /// <summary>The last block that a removed node may read, which closed its last epoch; null for any other node.</summary>
+    public Height? LastHeightOf(ReplicaId replica)
+    {
+        var chain = _chain;
+        var last = chain.Latest;
+        while (last.HasRemoved(replica) && chain.Find(new Epoch(last.Epoch.Number - 1)) is { } before)
+            last = before;
+        return chain.History.EndOf(last.Epoch)?.Height;
+    }
+
     /// <summary>The limits of the latest epoch, with the largest command and block sizes of any known epoch.</summary>
     public ProtocolLimits Largest => _largest;
 
@@ -116,7 +126,7 @@ internal sealed class KnownEpochs
 
     /// <summary>
     /// The peers in an epoch: its validators, those of the previous and the latest epoch, and invited ones. The previous validators may
-    /// hold the only copies of their blocks.
+    /// hold the only copies of their blocks, but get no later ones.
     /// </summary>
     public IReadOnlyList<Validator> LinkedIn(Epoch epoch)
     {

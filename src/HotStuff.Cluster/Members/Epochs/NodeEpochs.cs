@@ -124,9 +124,7 @@ internal sealed class NodeEpochs
     /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
     public bool IsObserver => Known.Observers().Contains(_self);
 
-    /// <summary>Numbers are never reused, so an observer that has yet to join has one that the latest epoch has not given out.</summary>
-    public bool IsRemovedObserver =>
-        IsObserver && Known.Chain.Latest is var latest && latest.FindNode(_self) is null && _self.Index < latest.NextReplica;
+    public bool IsRemoved => Known.Chain.Latest.HasRemoved(_self);
 
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self

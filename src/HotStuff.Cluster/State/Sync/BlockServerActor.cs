@@ -19,13 +19,13 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private readonly SyncSetup _setup;
-    private readonly SyncServer _server;
+    private readonly SyncStore _store;
     private readonly RequestQueues<Serve> _queues;
 
     private BlockServerActor(SyncSetup setup)
     {
         _setup = setup;
-        _server = new SyncServer(new SyncStore(setup.Store, setup.Backend, setup.Chain), setup.LimitsIn, MaxBytesIn, setup.Served);
+        _store = new SyncStore(setup.Store, setup.Backend, setup.Chain);
         _queues = new RequestQueues<Serve>(Answer) { Observers = setup.Observers };
     }
 
@@ -70,7 +70,12 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     {
         var request = SyncFrames.Read(serve.Request) as SyncRequest
             ?? throw new ArgumentException($"not a sync request: {serve.Request}", nameof(serve));
-        var response = _server.Answer(serve.Request.From, request);
+        var peer = serve.Request.From;
+        // A removed peer also keeps nothing from being pruned.
+        var server = _setup.LastHeightOf(peer) is { } last
+            ? new SyncServer(new StoreUpTo(_store, last), _setup.LimitsIn, MaxBytesIn, served: null)
+            : new SyncServer(_store, _setup.LimitsIn, MaxBytesIn, _setup.Served);
+        var response = server.Answer(peer, request);
         serve.Link.Target.Tell(SyncFrames.Encode(response, serve.Link.Own, _setup.Self), ActorRefs.NoSender);
     }
 

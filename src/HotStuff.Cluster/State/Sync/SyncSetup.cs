@@ -29,6 +29,9 @@ internal sealed record SyncSetup
 
     public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
 
+    /// <summary>The last height that a peer may fetch; null for no limit.</summary>
+    public Func<ReplicaId, Height?> LastHeightOf { get; init; } = _ => null;
+
     public required IActorRef Peers { get; init; }
 
     public required NodeCounters Counters { get; init; }

@@ -107,6 +107,9 @@ public sealed class EpochConfiguration
     /// <summary>Finds a validator or an observer.</summary>
     internal Validator? FindNode(ReplicaId replica) => Find(replica) ?? FindObserver(replica);
 
+    /// <summary>Whether a node has left by this epoch. One that has yet to join has a number that is not given out.</summary>
+    internal bool HasRemoved(ReplicaId replica) => replica.Index < NextReplica && FindNode(replica) is null;
+
     internal static EpochConfiguration Create(string source, EpochTerms terms)
     {
         GenesisRules.Check(source, terms);

@@ -121,7 +121,7 @@ public sealed class HotStuffPalette : ICommandPalette
                 IsThisNode = validator.Replica == context.Node.Self,
             }),
             $"epoch {epoch.Epoch.Number}: {epoch.Protocol}, {epoch.Signatures}, version {epoch.StateMachineVersion} of the state machine"
-            + (context.Node is IEpochNode { IsRemovedObserver: true } ? $"; the observer {context.Node.Self} was removed"
+            + (context.Node is IEpochNode { IsRemoved: true } ? $"; {context.Node.Self} was removed"
                 : epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
     }
 

@@ -39,7 +39,7 @@ internal sealed class UpCommand : HostCommand
         var (started, broken) = await cluster.StartAsync(ReadyBound, cancellationToken);
         var (first, latest) = (cluster.Genesis.Committee, cluster.Latest.Committee);
         foreach (var left in first.Members.Except(latest.Members))
-            Console.Out.WriteLine($"{left} has left the chain, and only follows it");
+            Console.Out.WriteLine($"{left} has left the chain");
         foreach (var joined in latest.Members.Except(first.Members))
             Console.Out.WriteLine($"{joined} joined later, so up does not start it: use hotstuff node");
         foreach (var validator in cluster.Genesis.Validators.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))

@@ -10,6 +10,7 @@ internal sealed class CommittedChain(NodeWorld world)
     private readonly Dictionary<Height, Block> _blocks = [];
     private readonly ClientKeys _clientKeys = new();
     private readonly List<LostHistory> _lost = [];
+    private Epoch _restoredEpoch;
 
     /// <summary>The number of restores so far; null between a loss and the end of its restore.</summary>
     public int? History { get; private set; } = 0;
@@ -30,6 +31,13 @@ internal sealed class CommittedChain(NodeWorld world)
 
     public void Committed(SimulatedNode node, Block block)
     {
+        // A node derives the opening block itself, and a restore gives even a removed node the blocks of the backup.
+        if (!block.IsOpening && block.Epoch > _restoredEpoch
+            && world.Operator.Epochs.ElementAtOrDefault((int)block.Epoch.Number)?.HasRemoved(node.Id) == true)
+        {
+            world.Fail(Checks.CutOff, $"the removed {node.Id} has got height {block.Height.Number} of epoch {block.Epoch.Number}");
+        }
+
         if (node.IsByzantine)
             return;
         if (IsAbandoned(block))
@@ -56,7 +64,7 @@ internal sealed class CommittedChain(NodeWorld world)
         VerifyLostCommands();
         _lost.Add(new LostHistory(world, backup.Last, _blocks.Values));
         world.Count("lost commands", _lost[^1].Commands);
-        History = null;
+        (History, _restoredEpoch) = (null, backup.Last.Epoch);
         var height = backup.Committed.Height;
         for (; Height > height; Height = new Height(Height.Number - 1))
             _blocks.Remove(Height);

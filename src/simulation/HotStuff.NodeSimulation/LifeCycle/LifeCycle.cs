@@ -112,6 +112,8 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         joining.Start();
         await Owners.ChangeAsync(replaced is null ? $"{joining.Id} joins" : $"{joining.Id} replaces {replaced.Id}", draft);
         world.Count("admissions");
+        if (replaced is { IsByzantine: true })
+            world.Count("faulty replicas removed");
         // Clients that have only the genesis file find the chain through a founder, so the only one keeps running. So does a hostile one.
         if (replaced is null or { IsByzantine: true } || world.Plan.Replicas == 1)
             return;

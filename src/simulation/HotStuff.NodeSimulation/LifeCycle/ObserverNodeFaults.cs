@@ -8,9 +8,6 @@ namespace HotStuff.NodeSimulation;
 /// </summary>
 internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Dice dice)
 {
-    // More than the blocks that were proposed, but not committed, when the validators closed their links.
-    private const int BlocksInFlight = 10;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly SimulatedProcess _process = world.NewProcess("operator of observers");
@@ -95,23 +92,6 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
             world.Count("observers removed");
             var removal = NextEpoch.DraftWithObservers(Current, Current.Observers.Where(observer => observer.Replica != node.Id));
             await world.Operator.ChangeAsync($"the observer {node.Id} is removed", removal);
-            world.Launch(_process, () => RequireCutOffAsync(node, removal.Configuration.Epoch));
-        }
-    }
-
-    /// <summary>A removed observer keeps running. Once all replicas are in the epoch without it, it must get no more blocks.</summary>
-    private async Task RequireCutOffAsync(SimulatedNode removed, Epoch since)
-    {
-        var history = world.Chain.History;
-        while (world.Nodes.Except(_observers).Any(node => !node.HasLeft && !(node.Node?.Configuration.Epoch >= since)))
-            await _process.Delay(Pause);
-        await _process.Delay(Pause);
-        var last = world.Chain.Height.Number + BlocksInFlight;
-        // A disaster may follow, in which every node is restored from a backup.
-        for (; world.Chain.IsIn(history); await _process.Delay(Pause))
-        {
-            if ((await removed.StatusAsync(_process))?.Committed.Number > last && world.Chain.IsIn(history))
-                world.Fail(Checks.OnlyObserves, $"the removed observer {removed.Id} still gets blocks");
         }
     }
 

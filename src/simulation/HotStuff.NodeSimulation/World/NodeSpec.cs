@@ -69,6 +69,7 @@ internal static class Checks
     public const string Restores = nameof(Restores);
     public const string Auditable = nameof(Auditable);
     public const string OnlyObserves = nameof(OnlyObserves);
+    public const string CutOff = nameof(CutOff);
     public const string Bounded = nameof(Bounded);
     public const string Invariant = nameof(Invariant);
     public const string Replayable = nameof(Replayable);

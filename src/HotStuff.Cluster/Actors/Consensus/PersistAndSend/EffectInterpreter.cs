@@ -10,6 +10,9 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
+    // The validators of the previous epoch are still linked, but a removed member must not read what the others do next.
+    private readonly Func<ReplicaId, bool> _isRemoved = setup.Epochs?.Configuration is { } epoch ? epoch.HasRemoved : _ => false;
+
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
 
@@ -35,6 +38,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     }
 
     private string Label(ReplicaId replica) => setup.Owners().Label(replica);
+
+    private PeerLink? RecipientOf(ReplicaId replica) => _isRemoved(replica) ? null : Peers.Find(replica);
 
     /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
     private void LogOldRecord(View floor)
@@ -184,7 +189,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     private void Send(Effect.Send send)
     {
-        if (Peers.Find(send.To) is not { } peer)
+        if (RecipientOf(send.To) is not { } peer)
             return;
         var frame = WireEncoder.Encode(send.Message, peer.Own);
         peer.Target.Tell(send.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
@@ -192,7 +197,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     private void Send(Effect.Disseminate dissemination)
     {
-        if (Peers.Find(dissemination.To) is not { } peer)
+        if (RecipientOf(dissemination.To) is not { } peer)
             return;
         if (dissemination.Message is PartsRequest)
             runtime.Reached(RarePath.LaneRepaired);
@@ -204,9 +209,10 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     private void Broadcast(Effect.Broadcast broadcast)
     {
         var message = broadcast.Message;
-        SendToEach(Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica)), message);
+        SendToEach(
+            Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica) && !_isRemoved(link.Address.Replica)), message);
         if (!Peers.Observers.IsEmpty)
-            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message));
+            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, _isRemoved));
         if (message is Proposal proposal)
             setup.Traces?.Proposed(proposal.Block);
     }
@@ -216,7 +222,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     /// </summary>
     private void Forward(Effect.PassOn passOn)
     {
-        if (Peers.Find(passOn.To) is not { } peer)
+        if (RecipientOf(passOn.To) is not { } peer)
             return;
         foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, passOn.Segments), setup.Replica.Limits))
             peer.Target.Tell(passOn.IsBulk ? frame.InLane() : frame, ActorRefs.NoSender);
