@@ -87,6 +87,6 @@ export const checks = {
         yield `status said '${verdict}' at ${new Date(at).toISOString()}`;
     }
     if (outages.some(period => !askedIn(...period).some(status => status.verdict === 'Halted')))
-      yield 'status did not report the halt before a salvage';
+      yield 'status did not report a halt';
   },
 };

@@ -40,23 +40,31 @@ event_restore() {
   back_up alpha
 }
 
-# The payments after the last copy are lost, unless an observer has them.
+# The payments after the last copy are lost, unless an observer has them. Sets $least_height, which the restore must keep.
 lose_validators() {
+  pay alpha "${members[1]}"
+  least_height=$(jq .receipt.height <<< "$said")
+  eventually 'an archive has that payment' is_archived
   wait_for_payments
-  eventually 'an archive has the last epoch change' has_archived_epoch
-  wait_for_payments
+  if $keeps_observers; then
+    pay alpha "${members[1]}"
+    least_height=$(jq .receipt.height <<< "$said")
+    eventually 'the observer has that payment' status_shows "any(.id == ${replica[${observers[0]}]} and .height >= $least_height)"
+  fi
   crash "${validators[@]}" "${validators[@]/%/-signer}"
   note halted
   ask_status
   restores=$((restores + 1))
 }
 
-# A restore needs a copy of the last epoch, and an archive is about a second behind.
-has_archived_epoch() {
+# An archive is about a second behind.
+is_archived() {
   copy_archives "${observers[@]}" "${members[@]}"
   tries alpha hotstuff restore "$work/vault/last.backup" "${archives[@]}" --genesis genesis.json --dry-run &&
-    [[ $said == *"Continue only if epoch $epoch is"* ]]
+    [[ $said == *"Continue only if epoch $epoch is"* ]] && (($(kept_height) >= least_height))
 }
+
+kept_height() { found_in_said 'All commands up to height ([0-9]+)'; }
 
 combine_copies() {
   local keeper=alpha options=() owner
@@ -74,7 +82,8 @@ combine_copies() {
   as "$keeper" rm -f latest.backup
   succeeds "$keeper" hotstuff restore "$work/vault/last.backup" "${archives[@]}" "${options[@]}" --genesis genesis.json --save latest.backup
   announcement=$(found_in_said '(The chain will continue from block [^.]*)')
-  note restored "\"height\":$(found_in_said 'All commands up to height ([0-9]+)')"
+  (($(kept_height) >= least_height)) || fail "the restore gives up height $least_height, which has survived: $said"
+  note restored "\"height\":$(kept_height)"
   step "$announcement"
   as "$keeper" find . -maxdepth 1 -name 'data-of-*' -exec rm -r {} +
   send latest.backup "$keeper" "${members[@]}" "${observers[@]}"

@@ -119,12 +119,19 @@ rejoin_with_empty_disk() {
   wait_until_ready "$hostile"
 }
 
+has_stored() { as "$hostile" grep -rqaF "\"cents\":$1}" machine/node/data; }
+
 # Its machine keeps running for as long as it can.
 event_expel() {
   step "$hostile gains nothing from its rigged ledger, and is removed without its consent"
   api "$hostile" 409 /payments "$(payment alpha "$rigged_cents")"
   become_administrator
+  pay alpha "${members[1]}"
+  eventually "$hostile has stored a payment of the others" has_stored "$last_cents"
   change_epoch --remove-member "$hostile.member.json"
+  pay alpha "${members[1]}"
   try_to_revoke
   says 'no authority of this epoch'
+  wait_for_payments
+  ! has_stored "$last_cents" || fail "$hostile still gets the payments of the others"
 }

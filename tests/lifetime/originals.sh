@@ -31,4 +31,7 @@ event_retire() {
     jq -r 'del(.. | .owners?) | .. | strings' "$work/alpha/present.json"
   } > "$work/in-use"
   ! said=$(grep -xFf "$work/originals" "$work/in-use") || fail "still in use: $said"
+  # Retired keys could have forged the first receipt, so only the first genesis file accepts it.
+  fails auditor hotstuff verify receipt.json --genesis genesis.json
+  says 'are retired'
 }

@@ -4,7 +4,7 @@ plan_short_life() { events=(rules year key:alpha relapse restore join expel); }
 
 # plan_life SEED
 plan_life() {
-  local left=(year{,,,,,,,,,} {key,move,disk,archive,member,member,observer,rules,restore,plot,relapse}{,} key:gamma move:gamma) members=0
+  local left=(year{,,,,,,,,,} {key,move,disk,archive,outage,member,member,observer,rules,restore,plot,relapse}{,} key:gamma move:gamma) members=0
   seed_dice "$1"
   events=()
   while ((${#left[@]} > 0)); do

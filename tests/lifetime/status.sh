@@ -22,3 +22,14 @@ watch_status() {
     [ -n "$(find "$work/books/last-payment" -newermt '15 seconds ago')" ] || ask_status watched.json
   done
 }
+
+# Two validators hang, and keep their connections.
+event_outage() {
+  local frozen=("${pids[${members[1]}]}" "${pids[${members[2]}]}")
+  step "${members[1]} and ${members[2]} hang"
+  kill -STOP "${frozen[@]}"
+  note halted
+  ask_status
+  note resuming
+  kill -CONT "${frozen[@]}"
+}
