@@ -12,16 +12,16 @@ public sealed record Lot(Guid Id, string Item, DateTimeOffset End, long Cents, s
 public enum Problem { Invalid, NoSuchLot, TooLow, StillOpen, Closed }
 
 /// <summary>The sample Auctions as of 0.2.0 and 0.3.0. It wrote stored chains, so it must not follow changes to the sample.</summary>
-public sealed class AuctionHouse : TypedStateMachine
+public class AuctionHouse(params TableIndex<Lot>[] indexes) : TypedStateMachine
 {
-    private readonly Table<Guid, Lot> _lots = new("lots");
+    protected Table<Guid, Lot> Lots { get; } = new("lots", indexes);
 
     public Lot Apply(OpenLot open)
     {
         Refuse(open.Item.Length is 0 or > 100 || open.LeastCents < 0 || open.Seconds < 1, Problem.Invalid);
         var lot = new Lot(NewId(), open.Item, Now.AddSeconds(open.Seconds), open.LeastCents);
         Schedule(lot.End, new CloseLot(lot.Id));
-        return _lots[lot.Id] = lot;
+        return Lots[lot.Id] = lot;
     }
 
     public Lot Apply(PlaceBid bid)
@@ -29,7 +29,7 @@ public sealed class AuctionHouse : TypedStateMachine
         var lot = Find(bid.Lot);
         Refuse(lot.IsClosed, Problem.Closed);
         Refuse(bid.Cents <= lot.Cents, Problem.TooLow);
-        return _lots[lot.Id] = lot with { Cents = bid.Cents, Bidder = bid.Bidder };
+        return Lots[lot.Id] = lot with { Cents = bid.Cents, Bidder = bid.Bidder };
     }
 
     public Lot Apply(CloseLot close)
@@ -37,14 +37,14 @@ public sealed class AuctionHouse : TypedStateMachine
         var lot = Find(close.Lot);
         Refuse(Now < lot.End, Problem.StillOpen);
         Refuse(lot.IsClosed, Problem.Closed);
-        return _lots[lot.Id] = lot with { IsClosed = true };
+        return Lots[lot.Id] = lot with { IsClosed = true };
     }
 
     public Lot Query(GetLot get) => Find(get.Lot);
 
     private Lot Find(Guid id)
     {
-        Refuse(!_lots.TryGetValue(id, out var lot), Problem.NoSuchLot);
+        Refuse(!Lots.TryGetValue(id, out var lot), Problem.NoSuchLot);
         return lot;
     }
 }

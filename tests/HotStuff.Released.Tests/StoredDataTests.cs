@@ -28,6 +28,7 @@ public sealed class StoredDataTests : IAsyncLifetime
 
     // The replicas with an index below this number move their state to disk.
     private int _onDisk;
+    private HostRuntime _runtime = HostRuntime.Default;
 
     [Theory]
     [InlineData("chained-ed25519", 0)]
@@ -117,13 +118,14 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Contains("revoked", denied.Message, StringComparison.Ordinal);
     }
 
-    // Each chain has changed its epoch once, the last by a salvage. Replica 2 was killed, and the others were stopped.
+    // Each chain has changed its epoch once, the restored ones by a salvage. Replica 2 was killed, and the others were stopped.
     [Theory]
     [Trait("Run", "long")]
     [InlineData(3, "chained-memory-whole", 0)]
     [InlineData(3, "hotstuff2-disk-pages", 4)]
     [InlineData(4, "defaults", 0)]
     [InlineData(4, "restored", 2)]
+    [InlineData(5, "restored", 2)]
     public async Task A_key_value_chain_keeps_its_entries_executes_new_commands_and_refills_an_empty_replica(int format, string name, int onDisk)
     {
         _onDisk = onDisk;
@@ -147,11 +149,14 @@ public sealed class StoredDataTests : IAsyncLifetime
     }
 
     // Two actors persisted six events each, and tagged every second one. After three, "a" saved a snapshot and deleted its events.
-    [Fact]
+    // In data format 5, the first two events of each were imported, and the snapshot replaced another one.
+    [Theory]
     [Trait("Run", "long")]
-    public async Task An_event_store_keeps_its_events_snapshots_deletions_tags_and_offsets()
+    [InlineData(4)]
+    [InlineData(5)]
+    public async Task An_event_store_keeps_its_events_snapshots_deletions_tags_and_offsets(int format)
     {
-        var directory = new ClusterDirectory(_files.Extract("format-4/events"));
+        var directory = new ClusterDirectory(_files.Extract($"format-{format}/events"));
         var genesis = Genesis.Load(directory.GenesisFile);
         await StartAsync(directory, genesis, new ReplicaId(0), new EventStore());
         await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
@@ -171,46 +176,85 @@ public sealed class StoredDataTests : IAsyncLifetime
     [InlineData(4)]
     public async Task A_typed_chain_keeps_its_rows_changes_and_pending_timer_and_continues_in_typed_format_2(int format)
     {
-        var directory = new ClusterDirectory(_files.Extract($"format-{format}/auctions-memory"));
-        string[] Lines(string file) => File.ReadAllLines(Path.Combine(directory.Root, file));
-        var genesis = Genesis.Load(directory.GenesisFile);
+        var chain = _files.Extract($"format-{format}/auctions-memory");
+        var genesis = await StartTypedAsync(chain, () => new AuctionHouse());
         var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
-
-        Directory.CreateDirectory(Path.Combine(directory.Root, "data"));
-        foreach (var replica in replicas)
-        {
-            Directory.Move(Path.Combine(directory.Root, $"data-{replica.Index}"), directory.DataDirectory(replica));
-            await StartAsync(directory, genesis, replica, new AuctionHouse());
-        }
-
         await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
         var house = new TypedClient(client);
 
-        foreach (var lot in Lines("rows.expected").Select(Parse<Lot>))
+        var position = await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: format > 3);
+        Assert.Equal("new", (await house.SendAsync(new OpenLot("new", 1, 5))).Item);
+        await StateAsync(genesis, replicas);
+
+        if (genesis.Limits.TypedFormat == 1)
+            await MigrateUnderLoadAsync(house, genesis, position);
+        foreach (var lot in RowsOf(chain))
+            Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
+        await StateAsync(genesis, replicas);
+    }
+
+    // The chain began version 2, filled its storage quota, and was killed. Its responses expire after a day, so the clock is set back.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_chain_of_typed_format_3_also_keeps_its_index_responses_and_used_quota_in_memory_and_on_disk(int onDisk)
+    {
+        (_onDisk, _runtime) = (onDisk, new EarlierRuntime(new DateTimeOffset(2026, 12, 31, 5, 0, 0, TimeSpan.Zero)));
+        var chain = _files.Extract("format-5/auctions-disk");
+        var genesis = await StartTypedAsync(chain, () => new IndexedAuctionHouse());
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound }.On(_runtime));
+        var house = new TypedClient(client);
+
+        await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);
+
+        Assert.Equal(RowsOf(chain), await house.ReadAsync(new ListOpenLots()));
+        var retried = await house.SendAsync(new OpenLot("clock", 100, 2_000_000_000), "clock");
+        Assert.Equal(RowsOf(chain).Single(lot => lot.Item == "clock"), retried);
+        var full = await Assert.ThrowsAsync<RefusedException>(() => house.SendAsync(new OpenLot(new string('日', 100), 1, 5)));
+        Assert.Equal(RefusedException.StorageQuotaExceeded, full.Code);
+    }
+
+    private async Task<Genesis> StartTypedAsync(string chain, Func<IStateMachine> machine)
+    {
+        var directory = new ClusterDirectory(chain);
+        var genesis = Genesis.Load(directory.GenesisFile);
+        Directory.CreateDirectory($"{chain}/data");
+        foreach (var replica in genesis.Validators.Select(validator => validator.Replica))
+        {
+            Directory.Move($"{chain}/data-{replica.Index}", directory.DataDirectory(replica));
+            await StartAsync(directory, genesis, replica, machine());
+        }
+
+        return genesis;
+    }
+
+    /// <summary>Returns the position of the last stored change.</summary>
+    private static async Task<ChangePosition> AssertRowsChangesAndTimerAsync(string chain, TypedClient house, bool hasPositions)
+    {
+        foreach (var lot in RowsOf(chain))
             Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
 
         // The file holds the server-sent events of the change feed.
-        var expected = Lines("changes.expected")
+        var expected = (await File.ReadAllLinesAsync($"{chain}/changes.expected"))
             .Where(line => line.StartsWith("data: ", StringComparison.Ordinal))
             .Select(line => Parse<ChangedLot>(line["data: ".Length..]))
             .ToList();
         using var bound = new CancellationTokenSource(Bound);
         var changes = await house.ChangesAsync(0, bound.Token).Take(expected.Count).ToListAsync(bound.Token);
         Assert.Equal(expected, changes.Select(change => new ChangedLot(
-            change.Height.Number, change.Time, Parse<Lot>(Text(change.Answer)), format > 3 ? change.Position.ToString() : null)));
+            change.Height.Number,
+            change.Time,
+            change.StartsVersion ? null : Parse<Lot>(Text(change.Answer)),
+            hasPositions ? change.Position.ToString() : null)));
 
         // This lot was still open when the chain stopped.
-        var ended = await house.ReadAsync(new GetLot(Guid.Parse(Lines("timer.id")[0])));
+        var ended = await house.ReadAsync(new GetLot(Guid.Parse(await File.ReadAllTextAsync($"{chain}/timer.id"))));
         Assert.True(ended.IsClosed);
-        Assert.Equal("new", (await house.SendAsync(new OpenLot("new", 1, 5))).Item);
-        await StateAsync(genesis, replicas);
-
-        if (genesis.Limits.TypedFormat == 1)
-            await MigrateUnderLoadAsync(house, genesis, changes[^1].Position);
-        foreach (var lot in Lines("rows.expected").Select(Parse<Lot>))
-            Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
-        await StateAsync(genesis, replicas);
+        return changes[^1].Position;
     }
+
+    private static IEnumerable<Lot> RowsOf(string chain) => File.ReadAllLines($"{chain}/rows.expected").Select(Parse<Lot>);
 
     private async Task MigrateUnderLoadAsync(TypedClient house, Genesis genesis, ChangePosition subscribedAfter)
     {
@@ -305,7 +349,8 @@ public sealed class StoredDataTests : IAsyncLifetime
         var settings = SettingsOf(directory, id);
         var signer = ReplicaKeyFile.Load(settings.KeyFile, genesis);
         _signers.Add(signer);
-        var node = await ReplicaNode.StartAsync(settings, genesis, signer, stateMachine ?? new KeyValueStore(), []);
+        var node = await ReplicaNode.StartCheckedAsync(
+            new NodeEnvironment(_runtime), _ => { }, settings, genesis, signer, stateMachine ?? new KeyValueStore(), [], null, null, default);
         _nodes.Add(node);
         return node;
     }
@@ -363,5 +408,5 @@ public sealed class StoredDataTests : IAsyncLifetime
             genesis.Commitments);
     }
 
-    private sealed record ChangedLot(long Height, DateTimeOffset Time, Lot Answer, string? Position);
+    private sealed record ChangedLot(long Height, DateTimeOffset Time, Lot? Answer, string? Position);
 }

@@ -2,22 +2,26 @@ using System.Text.Json.Nodes;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the backups, archives, receipts and proofs of version 0.3.0.</summary>
+/// <summary>Opens the backups, archives, receipts and proofs of the versions 0.3.0 and 0.4.0.</summary>
 /// <remarks>
-/// The chain <c>restored</c> lost its disks at height 131, and was restored from <c>before.backup</c> at height 29. The first command after
-/// its salvage is from a session that began before the salvage. Its archive has both branches.
+/// Each chain <c>restored</c> lost its disks some blocks after <c>before.backup</c>, and was restored from that. Its archive has both branches.
+/// In data format 4, the first command after the salvage is from a session that began before it. In format 5, the chain was restored on
+/// other ports, which its genesis file has in the entry <c>addresses</c>.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredHistoryTests : IDisposable
 {
+    private const string Entries = "rows entries -n 1000";
+
     private readonly TemporaryDirectory _files = new();
 
     [Theory]
-    [InlineData("history")]
-    [InlineData("restored")]
+    [InlineData("format-4/history")]
+    [InlineData("format-4/restored")]
+    [InlineData("format-5/restored")]
     public async Task An_archive_passes_its_audit_with_the_same_commands_and_results(string name)
     {
-        var chain = _files.Extract($"format-4/{name}");
+        var chain = _files.Extract(name);
 
         await RunAsync(chain, "audit", $"{chain}/archive", "--key-value", "--export", $"{chain}/commands");
 
@@ -27,45 +31,52 @@ public sealed class StoredHistoryTests : IDisposable
         Assert.All(expected.Zip(exported), line => AssertHasMembers(line.First, line.Second));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("format-4/restored", 64)]
+    [InlineData("format-5/restored", 80)]
     [Trait("Run", "long")]
-    public async Task An_audit_can_begin_at_the_backup_from_which_the_chain_was_restored()
+    public async Task An_audit_can_begin_at_the_backup_from_which_the_chain_was_restored(string name, int lastCheckpoint)
     {
-        var chain = _files.Extract("format-4/restored");
+        var chain = _files.Extract(name);
 
         var summary = await RunAsync(chain, "audit", $"{chain}/archive", "--key-value", "--backup", $"{chain}/before.backup");
 
-        Assert.Contains("certified checkpoints, up to height 64", summary, StringComparison.Ordinal);
+        Assert.Contains($"certified checkpoints, up to height {lastCheckpoint}", summary, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("history", "chain.backup")]
-    [InlineData("restored", "before.backup")]
-    [InlineData("restored", "after.backup")]
+    [InlineData("format-4/history", "chain.backup", Entries)]
+    [InlineData("format-4/restored", "before.backup", Entries)]
+    [InlineData("format-4/restored", "after.backup", Entries)]
+    [InlineData("format-5/restored", "before.backup", Entries)]
+    [InlineData("format-5/restored", "after.backup", Entries)]
+    [InlineData("format-5/members", "chain.backup", "storage")]
     [Trait("Run", "long")]
-    public async Task A_backup_has_the_same_entries(string name, string backup)
+    public async Task A_backup_has_the_same_content(string name, string backup, string view)
     {
-        var chain = _files.Extract($"format-4/{name}");
+        var chain = _files.Extract(name);
 
-        var page = await RunAsync(chain, "inspect", $"{chain}/{backup}", "--key-value", "--json", "rows", "entries", "-n", "1000");
+        var page = await InspectAsync(chain, $"{chain}/{backup}", view);
 
         AssertHasMembers(await File.ReadAllTextAsync($"{chain}/{backup}.expected"), page);
     }
 
     [Theory]
-    [InlineData("archive")]
-    [InlineData("before.backup", "archive")]
-    [InlineData("data/replica-1")]
+    [InlineData("format-4/restored", "archive")]
+    [InlineData("format-4/restored", "before.backup", "archive")]
+    [InlineData("format-4/restored", "data/replica-1")]
+    [InlineData("format-5/restored", "archive")]
+    [InlineData("format-5/restored", "data/replica-1")]
     [Trait("Run", "long")]
-    public async Task The_copies_of_a_restored_chain_yield_its_last_entries_and_stay_unchanged(params string[] copies)
+    public async Task The_copies_of_a_restored_chain_yield_its_last_entries_and_stay_unchanged(string name, params string[] copies)
     {
-        var chain = _files.Extract("format-4/restored");
+        var chain = _files.Extract(name);
         var (before, saved) = (ContentOf(chain), $"{chain}/saved.backup");
 
         var report = await RunAsync(chain, ["restore", .. copies.Select(copy => $"{chain}/{copy}"), "--save", saved]);
 
         Assert.DoesNotContain("warning", report, StringComparison.Ordinal);
-        var page = await RunAsync(chain, "inspect", saved, "--key-value", "--json", "rows", "entries", "-n", "1000");
+        var page = await InspectAsync(chain, saved, Entries);
         var expected = await File.ReadAllTextAsync($"{chain}/after.backup.expected");
         Assert.Equal(JsonNode.Parse(expected)!["items"]!.ToJsonString(), JsonNode.Parse(page)!["items"]!.ToJsonString());
         File.Delete(saved);
@@ -79,14 +90,19 @@ public sealed class StoredHistoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("before.receipt.json")]
-    [InlineData("before.proof.json")]
-    [InlineData("after.receipt.json")]
-    [InlineData("after.proof.json")]
+    [InlineData("format-4/restored", "before.receipt.json")]
+    [InlineData("format-4/restored", "before.proof.json")]
+    [InlineData("format-4/restored", "after.receipt.json")]
+    [InlineData("format-4/restored", "after.proof.json")]
+    [InlineData("format-5/restored", "before.receipt.json")]
+    [InlineData("format-5/restored", "before.proof.json")]
+    [InlineData("format-5/restored", "after.receipt.json")]
+    [InlineData("format-5/restored", "after.proof.json")]
+    [InlineData("format-5/auctions-disk", "lot.receipt.json")]
     [Trait("Run", "long")]
-    public async Task A_receipt_or_proof_from_either_side_of_a_salvage_proves_the_same(string file)
+    public async Task A_receipt_or_proof_proves_the_same_even_from_before_a_salvage(string name, string file)
     {
-        var chain = _files.Extract("format-4/restored");
+        var chain = _files.Extract(name);
 
         var proven = await RunAsync(chain, "verify", $"{chain}/{file}");
 
@@ -95,9 +111,24 @@ public sealed class StoredHistoryTests : IDisposable
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backups_and_its_archive()
+    public async Task A_recent_genesis_file_accepts_only_the_receipt_from_after_the_salvage()
     {
-        var chain = _files.Extract("format-4/restored");
+        var chain = _files.Extract("format-5/restored");
+        File.Move($"{chain}/recent.json", $"{chain}/genesis.json", overwrite: true);
+
+        await RunAsync(chain, "verify", $"{chain}/after.receipt.json");
+        var before = await HotStuffProcess.RunAsync("verify", $"{chain}/before.receipt.json", "--genesis", $"{chain}/genesis.json");
+
+        Assert.Contains("ended with a salvage or restore", before.FailedWith(1), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("format-4/restored")]
+    [InlineData("format-5/restored")]
+    [Trait("Run", "long")]
+    public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backups_and_its_archive(string name)
+    {
+        var chain = _files.Extract(name);
         var (backup, archive, next) = ($"{chain}/after.backup", $"{chain}/archive", $"{chain}/epoch-2.json");
         Directory.Delete($"{chain}/data", recursive: true);
         for (var i = 0; i < 4; i++)
@@ -106,6 +137,8 @@ public sealed class StoredHistoryTests : IDisposable
             await RunAsync(chain, ["restore", .. copies, "--data", $"{chain}/data/replica-{i}", "--lost-chain"]);
         }
 
+        // "up" would wait for the live pages on the ports from before a move.
+        await File.WriteAllTextAsync(new ClusterDirectory(chain).ConfigFile, "hotstuff.http.enabled = off");
         try
         {
             (await HotStuffProcess.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();
@@ -128,6 +161,9 @@ public sealed class StoredHistoryTests : IDisposable
 
     private static async Task<string> RunAsync(string chain, params string[] arguments) =>
         (await HotStuffProcess.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", $"{chain}/genesis.json"])).Succeeded();
+
+    private static Task<string> InspectAsync(string chain, string backup, string view) =>
+        RunAsync(chain, ["inspect", backup, "--key-value", "--json", .. view.Split(' ')]);
 
     // Later versions may add members.
     private static void AssertHasMembers(string expected, string actual) => Assert.Subset(MembersOf(actual), MembersOf(expected));

@@ -3,26 +3,30 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0.</summary>
+/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and another with 0.4.0.</summary>
 /// <remarks>
 /// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire in December 2036.
+/// In data format 5, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredMemberTests : IAsyncLifetime
 {
+    private const string FirstAuthorityOfAlpha = "99fe58a132a5fb389ad5d165d97f4fc01a0aee30a13aa078c35dd266a7c094c3";
+
     private static readonly string[] Owners = ["alpha", "beta", "delta", "gamma"];
 
     private readonly TemporaryDirectory _files = new();
     private readonly List<TestProcess> _processes = [];
-    private readonly string _chain;
-
-    public StoredMemberTests() => _chain = _files.Extract("format-4/members");
+    private string _chain = "";
 
     private string GenesisFile => $"{_chain}/genesis.json";
 
-    [Fact]
-    public async Task Member_files_assemble_to_the_same_validators_and_authorities()
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public async Task Member_files_assemble_to_the_same_validators_and_authorities(int format)
     {
+        Extract(format);
         var file = _files.File("genesis.json");
 
         (await HotStuffProcess.RunAsync(
@@ -33,9 +37,12 @@ public sealed class StoredMemberTests : IAsyncLifetime
         Assert.Equal(released.Limits.Authorities, assembled.Limits.Authorities);
     }
 
-    [Fact]
-    public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file()
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file(int format)
     {
+        Extract(format);
         var expected = await File.ReadAllLinesAsync($"{_chain}/alpha/check.expected");
 
         var check = await HotStuffProcess.RunAsync("member", "check", GenesisFile, "--key", $"{_chain}/alpha/member.key");
@@ -46,21 +53,24 @@ public sealed class StoredMemberTests : IAsyncLifetime
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations()
+    public Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations() => StartAndCheckRightsAsync(format: 4);
+
+    // The draft was pending when the chain stopped, with the approvals of alpha and beta.
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Provisioned_folders_also_keep_a_replaced_authority_and_accept_the_approvals_of_a_pending_change()
     {
-        // Without alpha, the quorum needs gamma and its signer.
-        Start("gamma", "signer", "@signer.options");
-        foreach (var owner in Owners[1..])
-            Start(owner, "node", "--config", "replica.conf");
+        await StartAndCheckRightsAsync(format: 5);
+        var draft = $"{_chain}/epoch-2.json";
 
-        await Eventually.Holds(async () => (await RunAsAsync("alice", "put", "orders/new", "jam")).ExitCode == 0);
+        Assert.Contains("no authority of this epoch", (await RunAsAsync("retired", "get", "orders/alice")).FailedWith(1), StringComparison.Ordinal);
 
-        Assert.Equal(
-            "orders/alice\ttea\norders/bob\ttea\norders/last\tmilk\norders/new\tjam\n",
-            (await RunAsAsync("alice", "scan", "orders/")).Succeeded(),
-            ignoreLineEndingDifferences: true);
-        Assert.Contains("denied", (await RunAsAsync("alice", "put", "other", "jam")).FailedWith(1), StringComparison.Ordinal);
-        Assert.Contains("revoked", (await RunAsAsync("bob", "get", "orders/bob")).FailedWith(1), StringComparison.Ordinal);
+        (await RunAsync("epoch", "approve", draft, "--key", $"{_chain}/delta/replica-2.key", "--yes")).Succeeded();
+        (await RunAsync("epoch", "submit", draft)).Succeeded();
+
+        var status = (await RunAsync("epoch", "status")).Succeeded();
+        Assert.StartsWith("epoch 2: ", status, StringComparison.Ordinal);
+        Assert.Contains($"id of alpha: {FirstAuthorityOfAlpha}", status, StringComparison.Ordinal);
     }
 
     /// <inheritdoc/>
@@ -79,6 +89,27 @@ public sealed class StoredMemberTests : IAsyncLifetime
         _files.Dispose();
     }
 
+    private void Extract(int format) => _chain = _files.Extract($"format-{format}/members");
+
+    private async Task StartAndCheckRightsAsync(int format)
+    {
+        Extract(format);
+
+        // Without alpha, the quorum needs gamma and its signer.
+        Start("gamma", "signer", "@signer.options");
+        foreach (var owner in Owners[1..])
+            Start(owner, "node", "--config", "replica.conf");
+
+        await Eventually.Holds(async () => (await RunAsAsync("alice", "put", "orders/new", "jam")).ExitCode == 0);
+
+        Assert.Equal(
+            "orders/alice\ttea\norders/bob\ttea\norders/last\tmilk\norders/new\tjam\n",
+            (await RunAsAsync("alice", "scan", "orders/")).Succeeded(),
+            ignoreLineEndingDifferences: true);
+        Assert.Contains("denied", (await RunAsAsync("alice", "put", "other", "jam")).FailedWith(1), StringComparison.Ordinal);
+        Assert.Contains("revoked", (await RunAsAsync("bob", "get", "orders/bob")).FailedWith(1), StringComparison.Ordinal);
+    }
+
     // A provisioned folder is named after the command that runs in it.
     private void Start(string owner, params string[] arguments) =>
         _processes.Add(TestProcess.Start(new ProcessStartInfo(Path.Combine(HotStuffProcess.Folder, "hotstuff"), arguments)
@@ -86,6 +117,9 @@ public sealed class StoredMemberTests : IAsyncLifetime
             WorkingDirectory = $"{_chain}/{owner}/production/127.0.0.1/{arguments[0]}",
         }));
 
-    private Task<ProcessResult> RunAsAsync(string client, params string[] arguments) => HotStuffProcess.RunAsync(
-        ["kv", .. arguments, "--genesis", GenesisFile, "--client-key", $"{_chain}/{client}.key", "--grant", $"{_chain}/{client}.grant"]);
+    private Task<ProcessResult> RunAsync(params string[] arguments) =>
+        HotStuffProcess.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", GenesisFile]);
+
+    private Task<ProcessResult> RunAsAsync(string client, params string[] arguments) =>
+        RunAsync(["kv", .. arguments, "--client-key", $"{_chain}/{client}.key", "--grant", $"{_chain}/{client}.grant"]);
 }
