@@ -20,7 +20,8 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
         switch (message)
         {
             case Relay relay:
-                EffectInterpreter.SendToEach(_peers.ConnectedObservers.Where(link => !relay.IsRemoved(link.Address.Replica)), relay.Message);
+                var observers = _peers.ConnectedObservers.Where(link => !relay.IsRemoved(link.Address.Replica));
+                EffectInterpreter.SendToEach(observers, relay.Message);
                 break;
             case PeersChanged changed:
                 _peers = changed.Peers;
