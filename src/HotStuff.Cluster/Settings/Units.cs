@@ -182,6 +182,7 @@ internal static partial class Units
         .SelectMany(unit => unit.Names.Split(' '), (unit, name) => (name, unit.Factor))
         .ToDictionary(unit => unit.name, unit => unit.Factor, StringComparer.OrdinalIgnoreCase);
 
+    // Only the operator's own text is matched. A timeout would count wall time, and crash a start on a busy machine.
     [GeneratedRegex(
         """
         \G\s*(?=[+-]?\.?\d)
@@ -192,18 +193,20 @@ internal static partial class Units
         \s*(?<unit>\p{L}*)
         """,
         RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant,
-        1000)]
+        Timeout.Infinite)]
     private static partial Regex Quantity();
 
-    [GeneratedRegex(@"(?<![\d,])\d{1,3}(,\d{3}){2,}(?![\d,])", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(
+        @"(?<![\d,])\d{1,3}(,\d{3}){2,}(?![\d,])", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex Thousands();
 
-    [GeneratedRegex(@"(?<=(?<![\d,])0),(?=\d+(?![\d,]))|(?<=\d),(?=(\d{1,2}|\d{4,})(?![\d,]))", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"(?<=(?<![\d,])0),(?=\d+(?![\d,]))|(?<=\d),(?=(\d{1,2}|\d{4,})(?![\d,]))", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex FractionComma();
 
-    [GeneratedRegex(@"\.\d{3}(?!\d)", RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(@"\.\d{3}(?!\d)", RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex PointBeforeThousands();
 
-    [GeneratedRegex(@"^(?<hours>[0-9]{1,8})(?<rest>:\d\d?:\d\d?(\.\d+)?)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(?<hours>[0-9]{1,8})(?<rest>:\d\d?:\d\d?(\.\d+)?)$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Clock();
 }

@@ -79,6 +79,6 @@ public static partial class CommandWords
     }
 
     // A word is a series of quoted and plain parts. An unclosed quote ends with the line.
-    [GeneratedRegex("""("(?<part>[^"]*)"?|'(?<part>[^']*)'?|(?<part>[^\s"']+))+""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""("(?<part>[^"]*)"?|'(?<part>[^']*)'?|(?<part>[^\s"']+))+""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Word();
 }

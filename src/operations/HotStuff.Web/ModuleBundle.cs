@@ -46,15 +46,15 @@ public static partial class ModuleBundle
     [GeneratedRegex(
         @"^import \{(?<names>[^}]*)\} from '\./(?<file>[a-z]+\.js)';",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+        Timeout.Infinite)]
     private static partial Regex Import();
 
     [GeneratedRegex(
         @"^export (?:async function|function|class|const) (?<name>[A-Za-z_]\w*)",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+        Timeout.Infinite)]
     private static partial Regex Export();
 
-    [GeneratedRegex(@"^\s*(?:import|export)\b.*", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^\s*(?:import|export)\b.*", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Unknown();
 }

@@ -351,9 +351,9 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         """\Ginclude[ \t]+(?:(?<required>required[ \t]*\([ \t]*)?(?:file[ \t]*\([ \t]*)?"(?<file>[^"\r\n]+)"[ \t]*"""
             + """\)?[ \t]*\)?|(?=[^\s=:{.+]))""",
         RegexOptions.CultureInvariant,
-        1000)]
+        Timeout.Infinite)]
     private static partial Regex Inclusion();
 
-    [GeneratedRegex(@"\G\w*", RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(@"\G\w*", RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex VariableName();
 }
