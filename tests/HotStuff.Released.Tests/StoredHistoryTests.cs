@@ -137,8 +137,6 @@ public sealed class StoredHistoryTests : IDisposable
             await RunAsync(chain, ["restore", .. copies, "--data", $"{chain}/data/replica-{i}", "--lost-chain"]);
         }
 
-        // "up" would wait for the live pages on the ports from before a move.
-        await File.WriteAllTextAsync(new ClusterDirectory(chain).ConfigFile, "hotstuff.http.enabled = off");
         try
         {
             (await HotStuffProcess.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();

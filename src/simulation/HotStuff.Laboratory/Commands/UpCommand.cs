@@ -42,7 +42,7 @@ internal sealed class UpCommand : HostCommand
             Console.Out.WriteLine($"{left} has left the chain");
         foreach (var joined in latest.Members.Except(first.Members))
             Console.Out.WriteLine($"{joined} joined later, so up does not start it: use hotstuff node");
-        foreach (var validator in cluster.Genesis.Validators.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))
+        foreach (var validator in cluster.Replicas.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))
         {
             var page = Pages.AreServed(directory) ? $" page {Pages.AddressOf(validator.Address, directory)}," : "";
             var state = started.Contains(validator.Replica) ? "started" : "running";

@@ -17,7 +17,11 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     public string? EpochFile { get; set; }
 
     /// <summary>The latest epoch at the last start. Only the genesis file's replicas are started and stopped.</summary>
-    public EpochConfiguration Latest { get; private set; } = EpochConfiguration.Of(genesis);
+    public EpochConfiguration Latest { get; private set; } = EpochChain.TrustedBy(genesis).Latest;
+
+    /// <summary>The genesis file's replicas, at their latest known addresses.</summary>
+    public IReadOnlyList<Validator> Replicas =>
+        [.. genesis.Validators.Select(founder => genesis.Moves.Apply(Latest.Find(founder.Replica) ?? founder))];
 
     public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
     {
@@ -41,7 +45,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         var (started, broken) = (new Dictionary<ReplicaId, Process>(), new Dictionary<ReplicaId, string>());
         foreach (var id in missing)
         {
-            var address = Genesis.Validators[id.Index].Address;
+            var address = Replicas[id.Index].Address;
             if (PortProbe.Problem(address.Ports, id.ToString(), address.Host) is { } busy)
                 broken[id] = busy;
         }
@@ -62,12 +66,12 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
             foreach (var id in broken.Keys.Where(id => ProcessId(id) is null))
                 File.Delete(Directory.PidFile(id));
-            var running = Genesis.Validators.Where(validator => IsExpected(validator.Replica)).ToList();
+            var running = Replicas.Where(validator => IsExpected(validator.Replica)).ToList();
             if (Pages.AreServed(Directory))
                 await Pages.WaitAsync(Directory, running, Problem, bound, cancellationToken);
             foreach (var id in started.Keys.Where(IsExpected))
                 await Readiness.WaitForCommandsAsync(
-                    Directory.NodeSettings(id).Commands, Genesis.Validators[id.Index].Address.Ports, bound, cancellationToken);
+                    Directory.NodeSettings(id).Commands, Replicas[id.Index].Address.Ports, bound, cancellationToken);
         }
         catch
         {
