@@ -28,7 +28,7 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<string?> _data = NewOption.OptionalText(
         "--data", "The directory for blocks and the safety record (hotstuff.data-directory)", "DIR");
     private readonly Option<string?> _state = NewOption.OptionalChoice(
-        "--state", "Where the state is stored (hotstuff.state.store)", "PLACE", "memory", "disk");
+        "--state", "Where the state is stored (hotstuff.state.store)", "PLACE", "auto", "memory", "disk");
 
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine (hotstuff.machine)");
     private readonly Option<string?> _archive = NewOption.OptionalText(
