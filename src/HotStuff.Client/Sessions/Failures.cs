@@ -103,5 +103,9 @@ internal static class Failures
         new(ClientFailure.WrongVersion, $"the replicas speak another version of the client protocol: {told}");
 
     public static HotStuffClientException NoQuorum(int connected, int needed, string problems) =>
-        new(ClientFailure.NoQuorumReachable, $"{connected} replicas are connected, {needed} are needed: {problems}");
+        new(
+            ClientFailure.NoQuorumReachable,
+            connected < needed
+                ? $"{connected} replicas are connected, {needed} are needed: {problems}"
+                : $"{connected} replicas are connected, but their current epoch was not verified in time");
 }
