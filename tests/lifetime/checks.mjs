@@ -82,7 +82,7 @@ export const checks = {
     const stalls = payments.slice(1).map((next, i) => [payments[i].at + noticeMilliseconds, next.at])
       .filter(([from, to]) => from < to && !outages.some(([begin, end]) => begin < to && end > from - noticeMilliseconds));
     for (const { verdict, at } of [...outages, ...stalls].flatMap(period => askedIn(...period))) {
-      // The verdict is Unknown if no replica answers.
+      // The verdict is Unknown if too few replicas answer, and none of them reports a problem yet.
       if (verdict !== 'Halted' && verdict !== 'Unknown')
         yield `status said '${verdict}' at ${new Date(at).toISOString()}`;
     }

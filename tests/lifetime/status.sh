@@ -29,7 +29,8 @@ event_outage() {
   step "${members[1]} and ${members[2]} hang"
   kill -STOP "${frozen[@]}"
   note halted
-  ask_status
+  # The verdict is Unknown until the other replicas have noticed.
+  eventually 'status reports the halt' status_shows 'any(.verdict == "halted")'
   note resuming
   kill -CONT "${frozen[@]}"
 }
