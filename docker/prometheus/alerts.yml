@@ -163,8 +163,11 @@ groups:
           manual: docs/operate/monitoring.md#log-lines
 
       - alert: HotStuffEvidence
-        # Evidence is kept permanently, so the alert fires for one week only.
-        expr: max by (job) (hotstuff_evidence) > (max by (job) (hotstuff_evidence offset 1w) or 0 * max by (job) (hotstuff_evidence))
+        # Evidence is kept permanently, so the alert fires for one week only. Replicas hold different pieces, so each is compared with itself.
+        expr: >
+          max by (job) (
+            max by (job, replica) (hotstuff_evidence)
+              > (max by (job, replica) (hotstuff_evidence offset 1w) or 0 * max by (job, replica) (hotstuff_evidence)))
         labels: { severity: warning }
         annotations:
           summary: A replica of {{ $labels.job }} signed conflicting messages.

@@ -302,6 +302,18 @@ tests:
           - { labels: '{alertname="HotStuffEvidence"}', value: 1 }
       - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[5m]))', eval_time: 170h, exp_samples: [] }
 
+  - name: old evidence on one replica does not hide new evidence on another
+    interval: 5m
+    input_series:
+      - { series: 'hotstuff_evidence{job="hotstuff", instance="a", replica="r0"}', values: '100x2100' }
+      - { series: 'hotstuff_evidence{job="hotstuff", instance="b", replica="r1"}', values: '0x2060 1x40' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[5m]))', eval_time: 170h, exp_samples: [] }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[5m]))'
+        eval_time: 173h
+        exp_samples:
+          - { labels: '{alertname="HotStuffEvidence"}', value: 1 }
+
   - name: evidence of a replica that is collected from since then
     interval: 1m
     input_series:
