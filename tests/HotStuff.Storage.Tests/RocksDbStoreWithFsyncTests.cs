@@ -103,6 +103,26 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
+    public void Pairs_of_processes_of_an_earlier_epoch_do_not_hide_a_new_pair()
+    {
+        var change = EpochChange.Create(Epoch.Genesis.Next, new byte[] { 1 });
+        var end = new EndCertificate(EndStatement.Of(Chain, Child(Genesis, 1), change), new Signature(new byte[] { 2 }));
+        for (var instance = 1; instance <= IEvidenceStore.MaxPerReplica; instance++)
+            Store.Keep(Pair(instance));
+        Assert.False(Store.Keep(Pair(1000)));
+
+        Store.Keep(new Handover(end, change));
+
+        Assert.True(Store.Keep(Pair(1000)));
+        Close();
+        Assert.Equal(IEvidenceStore.MaxPerReplica + 1, Store.Evidence.Count);
+        Assert.False(Store.Keep(Pair(1000)));
+        Assert.True(Store.Keep(Pair(1001)));
+
+        static DoubleProcess Pair(int instance) => new(new ReplicaId(1), 0, (UInt128)instance);
+    }
+
+    [Fact]
     public void A_store_of_format_1_is_upgraded_to_format_2_when_an_epoch_has_ended()
     {
         Formats = Formats.Unsigned;

@@ -53,6 +53,14 @@ internal sealed class StatusReporter(
         return report.Status with { Condition = Readiness.ConditionOf(node, report) };
     }
 
+    /// <summary>The newest pieces of each culprit and kind in turn, so that one culprit cannot push out the others.</summary>
+    internal static IEnumerable<Evidence> SampleOf(IEnumerable<Evidence> oldestFirst) => oldestFirst.Reverse()
+        .GroupBy(piece => (piece.Culprit, piece.GetType()))
+        .SelectMany(same => same.Index())
+        .OrderBy(ranked => ranked.Index)
+        .Take(NodeStatus.MaxEvidence)
+        .Select(ranked => ranked.Item);
+
     private NodeReport ReportOf(StatusInquiry inquiry)
     {
         var report = new NodeReport(Describe(inquiry), inquiry.Holdings)
@@ -108,8 +116,7 @@ internal sealed class StatusReporter(
             EvidenceCount = evidence.Count,
             Resources = Resources(usage),
             Evidence = inquiry.WithEvidence
-                ? [.. evidence.TakeLast(NodeStatus.MaxEvidence)
-                    .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
+                ? [.. SampleOf(evidence).Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
                 : [],
         };
     }

@@ -110,7 +110,7 @@ public sealed record NodeStatus
     /// <summary>Stored pieces of evidence against replicas.</summary>
     public int EvidenceCount { get; init; }
 
-    /// <summary>The last <see cref="MaxEvidence"/> pieces, encoded by <see cref="EvidenceCodec"/>; empty unless requested.</summary>
+    /// <summary>Up to <see cref="MaxEvidence"/> pieces, encoded by <see cref="EvidenceCodec"/>; empty unless requested.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Evidence { get; init; } = [];
 
     /// <summary>Maximum pieces of evidence per answer.</summary>

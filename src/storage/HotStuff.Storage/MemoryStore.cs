@@ -68,6 +68,7 @@ public sealed class MemoryStore : IReplicaStore
     {
         lock (_gate)
             _handovers = _handovers.Add(handover);
+        _evidence.EndEpoch();
     }
 
     /// <inheritdoc/>

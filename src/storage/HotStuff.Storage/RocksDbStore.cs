@@ -43,7 +43,7 @@ public sealed class RocksDbStore : IReplicaStore
         }
 
         foreach (var encoded in database.Values(database.Evidence))
-            _evidence.Add(EvidenceCodec.TryDecode(chain, encoded) ?? throw database.Damaged("its evidence is malformed"));
+            _evidence.Load(EvidenceCodec.TryDecode(chain, encoded) ?? throw database.Damaged("its evidence is malformed"));
     }
 
     /// <inheritdoc/>
@@ -172,6 +172,7 @@ public sealed class RocksDbStore : IReplicaStore
             StoreIdentity.PutFormat(batch, _database);
             _database.Write(batch, Survives.Crash);
             _handovers = _handovers.Add(handover);
+            _evidence.EndEpoch();
         }
     }
 
