@@ -61,7 +61,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "a removed validator still gets the proposals",
             "src/HotStuff.Cluster/Actors/Consensus/PersistAndSend/EffectInterpreter.cs",
-            " && !_isRemoved(link.Address.Replica)",
+            " && !setup.IsRemoved(link.Address.Replica)",
             "",
             ["member: removal"],
             ["CutOff"]),

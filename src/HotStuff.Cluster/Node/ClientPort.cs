@@ -46,8 +46,8 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Addresses = epochs.Addresses,
             // An observer's key reads only from that observer, so that it cannot exceed the observers' share of a validator.
             Backups = new BackupReaders(
-                () => settings.BackupKeys.Concat(epochs.Current.Validators.Append(epochs.Self).Select(node => node.IdentityKey)),
-                () => settings.BackupKeys.Append(epochs.Self.IdentityKey),
+                () => settings.BackupKeys.Concat(epochs.BackupKeys),
+                () => settings.BackupKeys.Append(epochs.LatestOwnKey),
                 actors.Backups),
             Warn = text => opened.System.Log.Warning("{0}", text),
             Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, next => drafts.Propose(next, actors.Consensus))

@@ -97,6 +97,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Replica = replica,
             Verifier = current.Verifier,
             Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs, checksums]),
+            IsRemoved = _epochs.Known.HasRemoved,
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
             Backend = _backend,
@@ -238,6 +239,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Served = _served,
             Archive = archive,
             Checksums = Checksums,
+            IsRemoved = _epochs.Known.HasRemoved,
             Peers = peers,
         });
         return StartWatched("snapshots", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
@@ -309,7 +311,10 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private IActorRef StartChecksums(CurrentEpoch current, IActorRef peers)
     {
-        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers));
+        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers)
+        {
+            IsRemoved = _epochs.Known.HasRemoved,
+        });
         return StartWatched("checksums", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
     }
 

@@ -20,4 +20,20 @@ public sealed class ChecksumActorTests : ActorTests
         Assert.Equal(Manifests.Checksums, newer.ExpectMsg<OutboundFrame>().Manifest);
         older.ExpectNoMsg(TimeSpan.Zero);
     }
+
+    [Fact]
+    public void A_removed_validator_gets_no_checksums()
+    {
+        var (removed, staying) = (CreateTestProbe(), CreateTestProbe());
+        var own = new BlockChecksums();
+        own.Add(new Height(1), default);
+        var setup = new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, StateStore.HeapState.Unused, ActorRefs.Nobody);
+        var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(setup with { IsRemoved = replica => replica.Index == 1 }));
+        actor.Tell(Changed([Proven(1, removed) with { Features = LinkFeatures.Checksums }, Proven(2, staying) with { Features = LinkFeatures.Checksums }]));
+
+        actor.Tell(new ChecksumActor.Exchange());
+
+        staying.ExpectMsg<OutboundFrame>();
+        removed.ExpectNoMsg(TimeSpan.Zero);
+    }
 }

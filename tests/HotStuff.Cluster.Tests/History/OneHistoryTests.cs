@@ -98,6 +98,19 @@ public sealed class OneHistoryTests : IDisposable
     }
 
     [Fact]
+    public void A_replica_that_is_still_in_an_earlier_epoch_already_treats_a_validator_as_removed()
+    {
+        var first = Chain.First.Latest;
+        var recent = Chain.Trusting(Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Take(3))).Item2);
+
+        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), recent, Chain.Signers[0], _store, new(recent, []), null, 1, HostRuntime.Default);
+
+        Assert.Equal(Epoch.Genesis, epochs.Current.Epoch);
+        Assert.True(epochs.Known.HasRemoved(new ReplicaId(3)));
+        Assert.Equal(first.Validators.Take(3).Select(validator => validator.IdentityKey), epochs.BackupKeys.Distinct());
+    }
+
+    [Fact]
     public void A_removed_validator_may_read_up_to_the_end_of_its_last_epoch()
     {
         var first = Chain.First.Latest;

@@ -18,6 +18,9 @@ internal sealed record ConsensusSetup
     /// <summary>Handles epoch changes; null with a single epoch.</summary>
     public required ReplicaEpochs? Epochs { get; init; }
 
+    /// <summary>The nodes that get no more messages of the protocol.</summary>
+    public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
+
     public required DriverSettings Driver { get; init; }
 
     public required IReplicaStore Store { get; init; }

@@ -68,6 +68,12 @@ internal sealed class KnownEpochs
     /// <summary>Whether a replica is a past, current or proposed validator or observer.</summary>
     public bool MaySpeak(ReplicaId replica) => _speakers.Contains(replica);
 
+    /// <summary>
+    /// Whether a node has left. It stays linked for a while, but must not learn what the others do next. The latest epoch counts, because
+    /// a replica that is catching up gets today's commands while it is in an earlier one.
+    /// </summary>
+    public bool HasRemoved(ReplicaId replica) => _chain.Latest.HasRemoved(replica);
+
     /// <summary>The last block that a removed node may read, which closed its last epoch; null for any other node.</summary>
     public Height? LastHeightOf(ReplicaId replica)
     {

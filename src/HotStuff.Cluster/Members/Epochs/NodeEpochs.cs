@@ -124,7 +124,13 @@ internal sealed class NodeEpochs
     /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
     public bool IsObserver => Known.Observers().Contains(_self);
 
-    public bool IsRemoved => Known.Chain.Latest.HasRemoved(_self);
+    public bool IsRemoved => Known.HasRemoved(_self);
+
+    /// <summary>This node's identity key in the latest epoch that lists it.</summary>
+    public string LatestOwnKey => (LastEntryUpTo(Known.Chain.Latest.Epoch) ?? Self).IdentityKey;
+
+    /// <summary>The nodes' keys that may read backups. The latest epoch counts, because the store may have its state already.</summary>
+    public IEnumerable<string> BackupKeys => Known.Chain.Latest.Validators.Select(node => node.IdentityKey).Append(LatestOwnKey);
 
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self

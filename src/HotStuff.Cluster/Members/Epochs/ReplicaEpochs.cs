@@ -25,8 +25,6 @@ internal sealed class ReplicaEpochs(
 
     public MessageVerifier Verifier { get; private set; } = first.Verifier;
 
-    public EpochConfiguration Configuration => factory.Known.Chain.Find(_current)!;
-
     /// <summary>Receives a conflict about an epoch that this replica has left, or that its genesis file settles.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
@@ -65,9 +63,10 @@ internal sealed class ReplicaEpochs(
         // It takes f+1 peers to show that a later epoch exists, and an observer does not count.
         if (peers.Find(other.From) is not { } link || (link.IsObserver && other.Message.Epoch > _current))
             return;
+        var committee = factory.Known.Chain.Find(_current)!.Committee;
         var answer = other.Message is EpochEnd end && Learn(end.Handover, other.From)
             ? new Inquiry(self, 0) { InEpoch = end.Epoch.Next }
-            : _succession.AnswerTo(Configuration.Committee, other.From, other.Message, factory.Runtime.Time.GetElapsedTime(0));
+            : _succession.AnswerTo(committee, other.From, other.Message, factory.Runtime.Time.GetElapsedTime(0));
         // A reply about a later epoch may have been lost. Ask again, but skip the epochs already known.
         var latest = factory.Known.Chain.Latest.Epoch;
         if (answer is Inquiry inquiry && inquiry.InEpoch < latest && latest < other.Message.Epoch)

@@ -147,7 +147,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     {
         if (_own is null)
             return;
-        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers))
+        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => !_setup.IsRemoved(link.Address.Replica)))
             link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
     }
 

@@ -36,5 +36,8 @@ internal sealed record SnapshotSetup
     /// <summary>Is told when more than f validators have another snapshot.</summary>
     public BlockChecksums? Checksums { get; init; }
 
+    /// <summary>A removed node gets no digests, with which it could test guesses of the later state.</summary>
+    public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
+
     public required IActorRef Peers { get; init; }
 }

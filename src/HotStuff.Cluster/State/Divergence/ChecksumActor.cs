@@ -51,7 +51,7 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
     {
         foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => link.Features.HasFlag(LinkFeatures.Checksums)))
         {
-            if (_comparison.NextFor(link.Address.Replica) is { } next)
+            if (!setup.IsRemoved(link.Address.Replica) && _comparison.NextFor(link.Address.Replica) is { } next)
                 link.Target.Tell(WireEncoder.Encode(new ChecksumFrame(link.Own, setup.Self, next)), ActorRefs.NoSender);
         }
     }
@@ -67,7 +67,11 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
     }
 
     /// <summary>The actor's dependencies.</summary>
-    internal sealed record Setup(ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers);
+    internal sealed record Setup(ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers)
+    {
+        /// <summary>A removed node gets no checksums, with which it could test guesses of later values.</summary>
+        public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
+    }
 
     /// <summary>Starts the exchange of an interval.</summary>
     internal sealed record Exchange;

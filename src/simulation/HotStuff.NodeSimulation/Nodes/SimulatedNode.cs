@@ -161,6 +161,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             var signer = new KeyRing(Keys, Keys[0], () => Signing) { SignsShare = RequireNoObserver };
             Func<Replica, EffectFilter>? misbehave = Behaviour is null ? Observe : Misbehave;
             var genesis = world.Operator.Distributed;
+            CutOffCheck.Watch(world, this, process, genesis.Handovers.Concat(store.Handovers));
             var node = await ReplicaNode.StartCheckedAsync(
                 environment, _ => { }, Settings, genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
             if (process.IsDead)

@@ -10,9 +10,6 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
-    // The validators of the previous epoch are still linked, but a removed member must not read what the others do next.
-    private readonly Func<ReplicaId, bool> _isRemoved = setup.Epochs?.Configuration is { } epoch ? epoch.HasRemoved : _ => false;
-
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
 
@@ -39,7 +36,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     private string Label(ReplicaId replica) => setup.Owners().Label(replica);
 
-    private PeerLink? RecipientOf(ReplicaId replica) => _isRemoved(replica) ? null : Peers.Find(replica);
+    private PeerLink? RecipientOf(ReplicaId replica) => setup.IsRemoved(replica) ? null : Peers.Find(replica);
 
     /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
     private void LogOldRecord(View floor)
@@ -210,9 +207,10 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     {
         var message = broadcast.Message;
         SendToEach(
-            Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica) && !_isRemoved(link.Address.Replica)), message);
+            Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica) && !setup.IsRemoved(link.Address.Replica)),
+            message);
         if (!Peers.Observers.IsEmpty)
-            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, _isRemoved));
+            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, setup.IsRemoved));
         if (message is Proposal proposal)
             setup.Traces?.Proposed(proposal.Block);
     }
