@@ -26,8 +26,8 @@ public sealed class HostileMemberTests
         Scenario.Of(Tactics.Guests | Tactics.Notices, LifeEvent.Replacement).HoldsWith("guests drafted", "hostile notices", "admissions");
 
     [Fact]
-    public void A_removed_member_that_keeps_running_gets_no_later_block() =>
-        Scenario.Of(Tactics.Notices, LifeEvent.Replacement).HoldsWith("faulty replicas removed");
+    public void A_removed_member_that_keeps_running_gets_no_later_block_or_digest() =>
+        Scenario.Of(Tactics.Notices, LifeEvent.Replacement, LifeEvent.Backup).HoldsWith("faulty replicas removed");
 
     [Fact]
     public void An_extreme_draft_is_either_noticed_in_the_review_or_can_be_undone() =>
