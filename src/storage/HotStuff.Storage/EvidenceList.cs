@@ -44,7 +44,7 @@ internal sealed class EvidenceList
         }
     }
 
-    /// <summary>Counts pairs of processes anew, because the next epoch may have new keys, whose theft must be noticed too.</summary>
+    /// <summary>Resets the counts of process pairs, because the next epoch may have new keys, whose theft must be noticed too.</summary>
     public void EndEpoch()
     {
         lock (_gate)

@@ -55,7 +55,7 @@ public interface IBlockStore
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEvidenceStore
 {
-    /// <summary>Maximum entries per culprit and epoch. <see cref="DoubleProcess"/> counts separately, and anew after a start.</summary>
+    /// <summary>Maximum entries per culprit and epoch. <see cref="DoubleProcess"/> has its own count, which a restart resets.</summary>
     const int MaxPerReplica = 100;
 
     /// <summary>All evidence, oldest first.</summary>
