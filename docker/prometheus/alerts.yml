@@ -164,10 +164,11 @@ groups:
 
       - alert: HotStuffEvidence
         # Evidence is kept permanently, so the alert fires for one week only. Replicas hold different pieces, so each is compared with itself.
+        # A restore resets the count, hence the minimum. All evidence of a replica that was first scraped this week counts as new.
         expr: >
           max by (job) (
-            max by (job, replica) (hotstuff_evidence)
-              > (max by (job, replica) (hotstuff_evidence offset 1w) or 0 * max by (job, replica) (hotstuff_evidence)))
+            max by (job, replica) (hotstuff_evidence) > min by (job, replica) (min_over_time(hotstuff_evidence[1w]))
+            or (hotstuff_evidence > 0 unless on (job, replica) count_over_time(hotstuff_evidence[1w] offset 1w)))
         labels: { severity: warning }
         annotations:
           summary: A replica of {{ $labels.job }} signed conflicting messages.

@@ -314,6 +314,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffEvidence"}', value: 1 }
 
+  - name: old evidence is not reported again a week after an outage
+    interval: 5m
+    input_series:
+      - { series: 'hotstuff_evidence{job="hotstuff", instance="a", replica="r0"}', values: '3x36 _x12 3x2060' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[4h]))', eval_time: 174h, exp_samples: [] }
+
+  - name: evidence that was lost in a restore does not hide new evidence
+    interval: 5m
+    input_series:
+      - { series: 'hotstuff_evidence{job="hotstuff", instance="a", replica="r0"}', values: '100x2030' }
+      - { series: 'hotstuff_evidence{job="hotstuff", instance="b", replica="r0"}', values: '_x2040 0x20 1x40' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2h]))', eval_time: 171h, exp_samples: [] }
+      - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[5m]))'
+        eval_time: 173h
+        exp_samples:
+          - { labels: '{alertname="HotStuffEvidence"}', value: 1 }
+
   - name: evidence of a replica that is collected from since then
     interval: 1m
     input_series:
