@@ -79,11 +79,12 @@ internal sealed class StatusReporter(
         var evidence = opened.Store.Evidence;
         var checkpoint = opened.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null);
         var usage = opened.Environment.MeasureProcess();
+        var committee = opened.Epochs.Current.Committee;
         return new NodeStatus
         {
             Replica = opened.Self,
-            Epoch = opened.Epochs.Current.Epoch,
-            IsValidator = opened.Epochs.Current.Committee.Contains(opened.Self),
+            Epoch = committee.Epoch,
+            IsValidator = committee.Contains(opened.Self),
             View = inquiry.Replica?.View ?? default,
             Leader = inquiry.Replica?.Leader ?? default,
             Committed = inquiry.Replica?.Committed ?? default,
@@ -95,7 +96,8 @@ internal sealed class StatusReporter(
             HighestCertified = inquiry.HighestCertified,
             PendingCommands = inquiry.Replica?.PendingCommands ?? 0,
             Timeouts = inquiry.Replica?.Timeouts ?? 0,
-            PeersProven = inquiry.Peers.Links.Count(IsReached),
+            // Removed and invited replicas are linked too, but cannot complete a quorum.
+            PeersProven = inquiry.Peers.Links.Count(link => committee.Contains(link.Address.Replica) && IsReached(link)),
             Executed = inquiry.Executed,
             CommandsExecuted = inquiry.CommandsExecuted,
             Duplicates = inquiry.DuplicatesSuppressed,

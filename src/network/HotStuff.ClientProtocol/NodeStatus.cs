@@ -53,7 +53,7 @@ public sealed record NodeStatus
     /// <summary>The unverified certificate of the replica's highest certified block.</summary>
     public QuorumCertificate? HighestCertified { get; init; }
 
-    /// <summary>Connected, authenticated peers, 0 to n-1.</summary>
+    /// <summary>The other validators of the replica's epoch that are connected and authenticated.</summary>
     public int PeersProven { get; init; }
 
     /// <summary>Commands awaiting execution.</summary>

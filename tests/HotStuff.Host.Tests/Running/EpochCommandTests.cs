@@ -137,6 +137,36 @@ public sealed class EpochCommandTests
 
     [Fact]
     [Trait("Run", "long")]
+    public async Task Up_does_not_wait_for_a_replacement_that_it_does_not_start()
+    {
+        var cluster = new PlainClusterUnderTest { Replicas = 2 };
+        await cluster.InitializeAsync();
+        try
+        {
+            var file = cluster.File("epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--remove", "1", "--add", "1", "--out", file)).Succeeded();
+            await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key");
+            using (HotStuffProcess.Start(
+                "node", "--config", cluster.File("node.conf"), "--genesis", cluster.File("genesis.json"),
+                "--key", cluster.File("replica-2.key"), "--data", cluster.File("data-2"), "--epoch", file))
+            {
+                (await cluster.RunAsync("epoch", "submit", file)).Succeeded();
+            }
+
+            (await cluster.RunAsync("down")).Succeeded();
+
+            var output = (await cluster.RunAsync("up")).Succeeded();
+
+            Assert.StartsWith("r1 has left the chain\nr2 joined later", output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
     public async Task Up_takes_the_epoch_file_that_it_advises()
     {
         var cluster = new PlainClusterUnderTest();

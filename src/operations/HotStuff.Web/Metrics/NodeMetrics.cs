@@ -85,7 +85,7 @@ internal sealed class NodeMetrics : IDisposable
             "The block at which the replica diverged from other replicas; 0 if it has not",
             status => status.DivergedAt?.Number ?? 0);
         StatusGauge("hotstuff.oldest_height", null, "The height of the oldest stored block", status => status.Oldest.Number);
-        StatusGauge("hotstuff.peers_proven", "{peer}", "Other replicas that are connected and authenticated", status => status.PeersProven);
+        StatusGauge("hotstuff.peers_proven", "{peer}", "Other validators, connected and authenticated", status => status.PeersProven);
         StatusGauge("hotstuff.pending_commands", "{command}", "Commands waiting to be proposed", status => status.PendingCommands);
         StatusGauge("hotstuff.uptime", "s", "Time since the process started", status => status.Uptime.TotalSeconds);
         ReportGauge(

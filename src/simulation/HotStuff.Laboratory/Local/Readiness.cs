@@ -30,8 +30,10 @@ internal static class Readiness
         {
             var (epoch, answers) = await HotStuffClient.AskStatusAsync(
                 new ClientOptions { Genesis = genesis }, includeDigest: false, AnswerBound, cancellation: cancellationToken);
-            var smaller = epoch.Committee.Size < genesis.Committee.Size ? epoch.Committee : genesis.Committee;
-            var unready = epoch.Committee.Members.Where((id, i) => members.Contains(id) && !IsReady(answers[i], smaller)).ToArray();
+            // Replicas that joined later are started by hand, so only the remaining original ones can be expected.
+            var left = genesis.Committee.Members.Count(id => !epoch.Committee.Contains(id));
+            var quorum = Math.Min(epoch.Committee.Quorum, genesis.Committee.Quorum - left);
+            var unready = epoch.Committee.Members.Where((id, i) => members.Contains(id) && !IsReady(answers[i], quorum)).ToArray();
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
@@ -53,8 +55,7 @@ internal static class Readiness
     }
 
     /// <summary>Whether a replica responds, is not stopping, and forms a quorum with its authenticated peers.</summary>
-    public static bool IsReady(NodeStatus? status, Committee committee) =>
-        status is { IsStopping: false } && status.PeersProven >= committee.Quorum - 1;
+    public static bool IsReady(NodeStatus? status, int quorum) => status is { IsStopping: false } && status.PeersProven >= quorum - 1;
 }
 
 /// <summary>Polls other processes until a condition holds or a timeout expires.</summary>

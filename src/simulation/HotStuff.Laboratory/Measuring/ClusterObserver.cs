@@ -76,7 +76,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = nu
         return
         [
             .. (await AskReachableAsync(cancellationToken))
-                .Where(status => Readiness.IsReady(status, genesis.Committee) && status.Executed.Number + IdleSpread >= furthest)
+                .Where(status => Readiness.IsReady(status, genesis.Committee.Quorum) && status.Executed.Number + IdleSpread >= furthest)
                 .Select(status => status.Replica),
         ];
     }

@@ -133,7 +133,7 @@ internal sealed class CommittedChain(NodeWorld world)
     /// </summary>
     public async Task<string?> CompareReplicasAsync(SimulatedProcess judge, Height needed)
     {
-        var epoch = world.Operator.Current.Epoch;
+        var (epoch, committee) = (world.Operator.Current.Epoch, world.Operator.Current.Committee);
         var statuses = new List<NodeStatus>();
         foreach (var node in world.Nodes.Where(node => !node.IsByzantine && world.Operator.Current.FindNode(node.Id) is not null))
         {
@@ -143,6 +143,8 @@ internal sealed class CommittedChain(NodeWorld world)
                 return $"{node.Id} to catch up: it has executed height {status.Executed.Number} of {needed.Number}";
             if (node.Drive.Snapshots.All.FirstOrDefault(IsOfOtherHistory) is { } snapshot)
                 world.Fail(Checks.OneHistory, $"{node.Id} serves a checkpoint at height {snapshot.Height.Number} of another history");
+            if (status.Epoch == epoch && status.PeersProven > committee.Members.Count(member => member != node.Id))
+                world.Fail(Checks.ShownTruly, $"{node.Id} counts {status.PeersProven} peers among {committee.Size} validators");
             statuses.Add(status);
         }
 
