@@ -146,10 +146,11 @@ public sealed class EpochCommandTests
             var file = cluster.File("epoch-1.json");
             (await cluster.RunAsync("epoch", "draft", "--remove", "1", "--add", "1", "--out", file)).Succeeded();
             await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key");
-            using (HotStuffProcess.Start(
+            using (var joined = HotStuffProcess.Start(
                 "node", "--config", cluster.File("node.conf"), "--genesis", cluster.File("genesis.json"),
                 "--key", cluster.File("replica-2.key"), "--data", cluster.File("data-2"), "--epoch", file))
             {
+                await Processes.LineWithAsync(joined.StandardOutput, "ready");
                 (await cluster.RunAsync("epoch", "submit", file)).Succeeded();
             }
 
