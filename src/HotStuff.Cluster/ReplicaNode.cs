@@ -42,7 +42,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         _clientPort = new ClientPort(settings, genesis, opened);
         _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
-        _epochOperations = new EpochOperations(settings, genesis, opened.Self, opened.Epochs, opened.Signer, opened.System);
+        _epochOperations = new EpochOperations(
+            settings, genesis, opened.Self, opened.Epochs, opened.Signer, opened.System, () => _actors.LatestPeers);
         opened.Epochs.KeyFilesChanged = (line, isProblem) =>
             Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
         if (opened.Signer is { } signer)

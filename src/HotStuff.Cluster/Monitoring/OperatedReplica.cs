@@ -79,7 +79,7 @@ internal sealed class OperatedReplica(ConsensusSetup setup, TimeProvider time)
             Blocks = _setup.Counters.BlocksCommitted,
             Refused = _setup.Counters.AllRefused,
             Evidence = _setup.Store.Evidence.Count,
-            Peers = peers.Links.Count(link => link.Proven && _setup.Replica.Committee.Contains(link.Address.Replica)),
+            Peers = peers.Links.Count(link => link.IsUp && _setup.Replica.Committee.Contains(link.Address.Replica)),
             Paused = Paused,
         };
     }

@@ -137,8 +137,8 @@ internal sealed class StatusReporter(
             peer => actors.Counters.Peers.IsSilent(peer, count, opened.Runtime.Time) ? ValidatorState.Silent : ValidatorState.Working);
     }
 
-    // A peer stays authenticated after its process exits, so the connection is checked too.
-    private bool IsReached(PeerLink link) => link.Proven && ConsensusSystem.IsConnected(opened.System, link.Target);
+    // A peer can authenticate over its own connection while ours to it is down.
+    private bool IsReached(PeerLink link) => link.IsUp && ConsensusSystem.IsConnected(opened.System, link.Target);
 
     private NodeResources Resources(ProcessUsage usage)
     {

@@ -25,6 +25,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
     private IStateBackend _backend = HeapState.Unused;
+    private volatile PeersSnapshot _latestPeers = PeersSnapshot.Empty;
+
+    public PeersSnapshot LatestPeers => _latestPeers;
 
     public NodeCounters Counters { get; } = new();
 
@@ -216,6 +219,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
             HasOldKey = _epochs.HasOldKey,
+            Published = snapshot => _latestPeers = snapshot,
             Observers = _epochs.Known.Observers,
             Features = LinkFeatures.Fragments | LinkFeatures.Checksums
                 | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),

@@ -39,6 +39,22 @@ public sealed class ReadinessTests
         await AssertNoQuorumWithAsync(nodes.Nodes[0], new ReplicaId(2));
     }
 
+    [Fact]
+    public async Task The_live_page_stops_counting_a_validator_that_has_stopped()
+    {
+        await using var nodes = new TestNodes(2);
+        IOperatedNode node = await nodes.StartAsync(0);
+        await nodes.StartAsync(1);
+        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        await using var frames = node.Feed.WatchAsync(bound.Token).SkipWhile(frame => frame.Peers == 0).GetAsyncEnumerator();
+        Assert.True(await frames.MoveNextAsync());
+
+        await nodes.Nodes[1].StopAsync();
+
+        while (frames.Current.Peers > 0)
+            Assert.True(await frames.MoveNextAsync());
+    }
+
     private static async Task AssertNoQuorumWithAsync(ReplicaNode node, ReplicaId onlyPeer)
     {
         await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Peers.Keys.SequenceEqual([onlyPeer]));

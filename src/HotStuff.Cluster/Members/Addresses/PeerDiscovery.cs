@@ -66,9 +66,9 @@ internal sealed class PeerDiscovery
             try
             {
                 var peers = await askPeers(cancellation);
-                if (_epochs.Claims.NextTurn(peer => peers.Find(peer) is { Proven: true, IsDisconnected: false }))
+                if (_epochs.Claims.NextTurn(peer => peers.Find(peer) is { IsUp: true }))
                     _consensus.Tell(new RefreshPeers());
-                return peers.Links.All(link => link.Proven && !link.IsDisconnected);
+                return peers.Links.All(link => link.IsUp);
             }
             catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
             {

@@ -8,7 +8,13 @@ namespace HotStuff.Cluster;
 
 /// <summary>The operator's steps of an epoch change, which <see cref="IEpochNode"/> documents. Thread-safe.</summary>
 internal sealed class EpochOperations(
-    NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, SignerLink? signer, ActorSystem system)
+    NodeSettings settings,
+    Genesis genesis,
+    ReplicaId self,
+    NodeEpochs epochs,
+    SignerLink? signer,
+    ActorSystem system,
+    Func<PeersSnapshot> peers)
 {
     private const string InventedSalvage =
         "its salvage has no valid certificate of this chain: create the file again with hotstuff epoch salvage";
@@ -122,7 +128,7 @@ internal sealed class EpochOperations(
         }
 
         // Without its new validators connected, the epoch might have no quorum.
-        var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one, current)).ToList();
+        var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one)).ToList();
         var now = _time.GetElapsedTime(0);
         var declined = Update(current, consensus, pending => absent.Count > 0 ? pending.Offer(next, now) : pending.Submit(next, now));
         if (declined is not null)
@@ -157,9 +163,9 @@ internal sealed class EpochOperations(
         }
     }
 
-    /// <summary>Another draft may have invited a different key with the same number and address.</summary>
-    private bool IsConnected(Validator joining, EpochConfiguration current) =>
-        (current.FindObserver(joining.Replica) ?? epochs.Known.Next?.Find(joining.Replica))?.IdentityKey == joining.IdentityKey
+    /// <summary>The process at its address may have the key of another draft.</summary>
+    private bool IsConnected(Validator joining) =>
+        peers().Find(joining.Replica) is { IsUp: true, Identity: { } proof } && epochs.KeyOf(proof) == joining.IdentityKey
         && ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
 
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>

@@ -80,7 +80,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
             case PeersChanged changed:
                 _peers = changed.Peers;
                 Handle(new SyncInput.Connected(
-                    [.. _peers.Links.Where(link => link is { Proven: true, IsDisconnected: false }).Select(link => link.Address.Replica)]));
+                    [.. _peers.Links.Where(link => link.IsUp).Select(link => link.Address.Replica)]));
                 break;
             case BlockRequest or RangeRequest or SnapshotRequest:
                 if (_peers.Find(((TokenMessage)message).From) is { } asker)

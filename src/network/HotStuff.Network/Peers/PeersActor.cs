@@ -250,6 +250,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     private void Publish(ReplicaId? nextResend = null)
     {
         var changed = new PeersChanged(Snapshot()) { NextResend = nextResend };
+        _setup.Published(changed.Peers);
         foreach (var subscriber in _subscribers)
             subscriber.Tell(changed);
     }
@@ -284,6 +285,9 @@ public sealed class PeersActor : UntypedActor, IWithTimers
 
         /// <summary>Whether a peer has yet to use its new key; it is challenged until then.</summary>
         internal Func<ReplicaId, bool> HasOldKey { get; init; } = _ => false;
+
+        /// <summary>Gets each snapshot before the subscribers, for readers that are not actors.</summary>
+        internal Action<PeersSnapshot> Published { get; init; } = _ => { };
 
         internal LinkFeatures Features { get; init; }
 

@@ -24,6 +24,12 @@ public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven
     /// <summary>Whether the peer never connected or has disconnected.</summary>
     internal bool IsDisconnected { get; init; }
 
+    /// <summary>
+    /// Whether the peer has authenticated since its last disconnect. <see cref="Proven"/> outlives the peer's process, and a process with
+    /// any key can accept a connection at its address.
+    /// </summary>
+    internal bool IsUp => Proven && !IsDisconnected;
+
     /// <summary>The signature that covers <see cref="Expected"/>.</summary>
     internal IdentityProof? Identity { get; init; }
 
@@ -56,14 +62,14 @@ public sealed class PeersSnapshot
     internal ImmutableArray<PeerLink> Observers { get; }
 
     /// <summary>The observers to which the chain is sent. Nothing is buffered for the others.</summary>
-    internal IEnumerable<PeerLink> ConnectedObservers => Observers.Where(link => link is { Proven: true, IsDisconnected: false });
+    internal IEnumerable<PeerLink> ConnectedObservers => Observers.Where(link => link.IsUp);
 
     /// <summary>Finds a link, also that of an observer; null for non-peers.</summary>
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
     /// <summary>The connected peers, and whether each supports lanes or needs full blocks.</summary>
     internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => Links
-        .Where(link => link is { Proven: true, IsDisconnected: false })
+        .Where(link => link.IsUp)
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
 
     internal IEnumerable<ReplicaId> Lost => Links.Where(link => link.IsDisconnected).Select(link => link.Address.Replica);
@@ -86,10 +92,9 @@ public sealed record PeersChanged(PeersSnapshot Peers)
 
     /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
-        .Where(link => link is { Proven: true, IsDisconnected: false })
+        .Where(link => link.IsUp)
         .Where(link => link.Address.Replica == NextResend
-            || before.Find(link.Address.Replica) is not { Proven: true } old
-            || old.Expected != link.Expected
-            || old.IsDisconnected)
+            || before.Find(link.Address.Replica) is not { IsUp: true } old
+            || old.Expected != link.Expected)
         .Select(link => link.Address.Replica);
 }

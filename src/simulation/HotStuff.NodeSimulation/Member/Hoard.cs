@@ -106,7 +106,7 @@ internal sealed class Hoard(NodeWorld world, SimulatedNode node, Dice dice)
 
     private void Send(PeersSnapshot peers, string what, Func<UInt128, IReadOnlyList<OutboundFrame>> encode)
     {
-        foreach (var link in peers.Links.Where(link => link is { Proven: true, IsDisconnected: false }))
+        foreach (var link in peers.Links.Where(link => link.IsUp))
         {
             foreach (var frame in encode(link.Own))
             {

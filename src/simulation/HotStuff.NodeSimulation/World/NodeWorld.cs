@@ -252,7 +252,7 @@ internal sealed class NodeWorld
         foreach (var node in honest)
         {
             var peers = await node.PeersAsync(judge);
-            if (honest.Find(other => other != node && peers?.Find(other.Id) is not { Proven: true, IsDisconnected: false }) is { } missing)
+            if (honest.Find(other => other != node && peers?.Find(other.Id) is not { IsUp: true }) is { } missing)
                 return $"a link from {node.Id} to {missing.Id}";
         }
 
