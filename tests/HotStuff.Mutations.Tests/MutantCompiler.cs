@@ -93,6 +93,8 @@ internal static class MutantCompiler
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
         return Directory.GetDirectories(Path.Combine(folder, "obj", output.Parent!.Name, output.Name))
+            // Publishing for a platform leaves a second build in a subfolder.
+            .Where(directory => !Directory.EnumerateFiles(directory, "*.AssemblyInfo.cs").Any())
             .SelectMany(directory => Directory.GetFiles(directory, "*.cs", SearchOption.AllDirectories))
             .Select(File.ReadAllText);
     }
