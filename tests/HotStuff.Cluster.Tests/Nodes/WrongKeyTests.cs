@@ -51,6 +51,25 @@ public sealed class WrongKeyTests
         await Eventually.Holds(() => next.Describes(node.Configuration));
     }
 
+    [Theory]
+    [InlineData(TlsMode.Off)]
+    [InlineData(TlsMode.Required)]
+    public async Task A_new_validator_accepts_the_keys_that_its_epoch_will_replace(TlsMode tls)
+    {
+        await using var nodes = new TestNodes(1) { Tls = tls };
+        var keyFile = nodes.SaveKeys(0);
+        var node = await nodes.StartAsync(0);
+        var joining = nodes.Draft(node.Configuration, 0, 1).Configuration.Validators[1];
+        var renewed = nodes.Rotate(node.Configuration, 0).Configuration;
+        var next = nodes.Approve(NextEpoch.Draft(node.Configuration, [renewed.Validators[0], joining]))
+            .Approve(ReplicaKeyFile.Load(RenewedKeyFile.NameOf(keyFile), renewed));
+
+        var joined = await nodes.StartAsync(1, SettingsFor(nodes, next));
+
+        await Eventually.Holds(() => node.Propose(next) is null);
+        await Eventually.Holds(() => next.Describes(joined.Configuration));
+    }
+
     private static string SettingsFor(TestNodes nodes, NextEpoch draft)
     {
         var file = Path.Combine(nodes.Directory, $"{draft.Digest}.json");

@@ -350,8 +350,9 @@ internal sealed class NodeEpochs
             Note(before);
         Note(_current);
         // A joining replica's peers may have changed keys since the last epoch it knows. An observer keeps its file after that epoch.
+        // Until the file's epoch begins, the peers still use the keys that it replaces. Verify always accepts the file's keys too.
         if (_next?.Epoch > _current.Epoch && _current.Find(_self) is null)
-            Note(_next);
+            Note(_next.Epoch == Known.Chain.Latest.Epoch.Next ? Known.Chain.Latest : _next);
         _identities = identities.ToImmutable();
 
         void Note(EpochConfiguration configuration)
