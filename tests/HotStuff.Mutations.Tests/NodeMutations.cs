@@ -57,7 +57,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
                 new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
-            ["Recovers"]) { FirstSeed = 109 },
+            ["Recovers"]) { FirstSeed = 747 },
         new(
             "a removed validator still gets the proposals",
             "src/HotStuff.Cluster/Actors/Consensus/PersistAndSend/EffectInterpreter.cs",
@@ -65,6 +65,13 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "",
             ["member: removal"],
             ["CutOff"]),
+        new(
+            "any process at a new validator's address lets its epoch begin",
+            "src/HotStuff.Cluster/Members/Epochs/EpochOperations.cs",
+            "is { IsUp: true, Identity: { } proof } && epochs.KeyOf(proof) == joining.IdentityKey",
+            "is not null",
+            ["nodes: liars,reconfigure"],
+            ["Recovers"]) { FirstSeed = 14 },
         new(
             "one replica's claim decides the chain's height",
             "src/HotStuff.Client/ChainStatus.cs",

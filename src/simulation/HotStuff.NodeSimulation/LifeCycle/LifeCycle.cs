@@ -109,6 +109,9 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         var staying = Current.Validators.Where(validator => validator.Replica != replaced?.Id);
         var draft = NextEpoch.Draft(Current, [.. staying, Operator.Describe(keys)]);
         var joining = world.AddNode(keys, draft);
+        // A pending draft with all approvals would keep out those of a hostile member, and so hide their effects.
+        if (world.Member is null && joining.Machine.Dice.Chance(250))
+            await WrongKeyStart.RunAsync(world, joining, draft);
         joining.Start();
         await Owners.ChangeAsync(replaced is null ? $"{joining.Id} joins" : $"{joining.Id} replaces {replaced.Id}", draft);
         world.Count("admissions");
