@@ -157,6 +157,8 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public void Connected(ClientConnection connection)
     {
         _connections[connection] = 0;
+        // Like the real gateway: an epoch may have begun between the handshake and the opening of the session.
+        connection.TellEpoch(Chain.Latest.Epoch);
         List<(ClientId Client, SegmentResults[] Batch)> early;
         lock (_opening)
         {
