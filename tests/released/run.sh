@@ -118,7 +118,7 @@ start 3 "$new"
 wait_for 3
 end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
 
-for commit in beb443a c5f6b398 db3ea218; do
+for commit in beb443a c5f6b398 db3ea218 82a9946b; do
   begin "$commit"
   change_epoch "$old" 1 shuffled
   replace_all "$new"
