@@ -6,14 +6,14 @@ namespace HotStuff.Testing;
 /// <summary>Chooses base ports, so that tests, also those of other processes, can run in parallel.</summary>
 public static class FreePorts
 {
-    // Stored epochs contain addresses, so the chains in HotStuff.Released.Tests/Data cannot move to other ports.
+    // Stored epochs contain addresses, so the chains in HotStuff.Program.Tests/Released/Data cannot move to other ports.
     private const int StoredChainsBasePort = 18_500;
 
     // A port plan has five kinds of port, with a range of a hundred ports each. Ten plans share these ranges, with ten ports each.
     private const int Uses = 5;
     private const int Stride = 100;
     private const int Room = 10;
-    private const int First = 11_000;
+    private const int First = 14_000;
 
     // The ephemeral port range lies above.
     private const int Plans = (32_000 - First) / (Uses * Room);

@@ -21,7 +21,7 @@ public sealed class KeyLockTests : IDisposable
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            ArgumentList = { "exec", typeof(KeyLockTests).Assembly.Location, Key },
+            ArgumentList = { "exec", typeof(KeyLockTests).Assembly.Location, nameof(HoldKey), Key },
         })!;
         try
         {
@@ -115,9 +115,9 @@ public sealed class KeyLockTests : IDisposable
         Assert.DoesNotContain('\n', message);
     }
 
-    private static int Main(string[] arguments)
+    internal static int HoldKey(string key)
     {
-        using var held = KeyLock.Acquire(arguments[0]);
+        using var held = KeyLock.Acquire(key);
         Console.WriteLine(held.IsHeld ? "held" : "not held");
         Console.In.ReadLine();
         return 0;

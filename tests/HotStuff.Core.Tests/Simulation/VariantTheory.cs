@@ -7,7 +7,7 @@ namespace HotStuff.Simulation.Tests;
 /// A theory whose rows are long tests if their <c>protocol</c> is not the default one, or if they have more than four <c>replicas</c>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
-[XunitTestCaseDiscoverer("HotStuff.Simulation.Tests.VariantTheoryDiscoverer", "HotStuff.Simulation.Tests")]
+[XunitTestCaseDiscoverer("HotStuff.Simulation.Tests.VariantTheoryDiscoverer", "HotStuff.Core.Tests")]
 public sealed class VariantTheoryAttribute : TheoryAttribute;
 
 /// <summary>Adds the trait to single rows, which no attribute of xUnit 2 can do.</summary>

@@ -66,7 +66,7 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Only chains with old formats write large blocks to the log instead of files.</summary>
     public static Formats FormatsOf(string work) => work is "vote without files" or "write unsigned" ? Formats.Unsigned : Formats.Default;
 
-    private static int Main(string[] arguments)
+    public static int Run(string[] arguments)
     {
         var usesFiles = arguments[0] == "vote with files";
         var formats = FormatsOf(arguments[0]);

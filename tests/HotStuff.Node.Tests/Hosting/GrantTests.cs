@@ -15,6 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace HotStuff.Hosting.Tests;
 
 /// <summary>A grant's end is reported early, and its renewal needs no restart.</summary>
+[Collection(nameof(Alone))]
 public sealed class GrantTests : IDisposable
 {
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(30);

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace HotStuff.Hosting.Tests;
 
 /// <summary>A host with a replica and a client, from its start to its end.</summary>
+[Collection(nameof(Alone))]
 public sealed class RunningHostTests : IDisposable
 {
     private readonly TestChain _chain = new();

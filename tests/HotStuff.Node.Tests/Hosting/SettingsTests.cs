@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace HotStuff.Hosting.Tests;
 
 /// <summary>The sources of settings, their precedence, and how problems are reported.</summary>
+[Collection(nameof(Alone))]
 public sealed class SettingsTests : IDisposable
 {
     private readonly TestChain _chain = new();

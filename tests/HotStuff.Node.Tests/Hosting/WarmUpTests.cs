@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace HotStuff.Hosting.Tests;
 
 /// <summary>The throwaway chain before a replica's first start.</summary>
+[Collection(nameof(Alone))]
 public sealed class WarmUpTests : IDisposable
 {
     private readonly TestChain _chain = new();

@@ -78,7 +78,7 @@ public sealed class VersionTests
         keys.Run(Command(1, "Do", "{}"), grant: Grant("ann", authority: 7), format: format);
         lines.AddRange(keys.EntriesOf().Where(entry => format == 2 || entry.Key[0] != 0).Select(entry => $"{Text(entry.Key)} = {Text(entry.Value)}"));
 
-        Assert.Equal(Checkout.Read($"tests/HotStuff.Typed.Tests/format-{format}.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries), lines);
+        Assert.Equal(Checkout.Read($"tests/HotStuff.Node.Tests/Typed/format-{format}.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries), lines);
 
         static string Text(byte[] bytes) => string.Concat(bytes.Select(one => one is > 32 and < 127 ? $"{(char)one}" : $"%{one:x2}"));
     }

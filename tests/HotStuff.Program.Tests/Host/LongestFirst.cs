@@ -1,7 +1,7 @@
 using HotStuff.Host.Tests.Running;
 using Xunit.Abstractions;
 
-[assembly: TestCollectionOrderer("HotStuff.Host.Tests." + nameof(HotStuff.Host.Tests.LongestFirst), "HotStuff.Host.Tests")]
+[assembly: TestCollectionOrderer("HotStuff.Host.Tests." + nameof(HotStuff.Host.Tests.LongestFirst), "HotStuff.Program.Tests")]
 
 namespace HotStuff.Host.Tests;
 

@@ -27,7 +27,7 @@ public sealed class MachineNameTests : IDisposable
 
         var node = await HotStuffProcess.RunAsync(Words("node --genesis @genesis.json --key @replica-0.key --data @data"));
 
-        Assert.Contains("the class Shop of HotStuff.Host.Tests", node.FailedWith(2), StringComparison.Ordinal);
+        Assert.Contains("the class Shop of HotStuff.Program.Tests", node.FailedWith(2), StringComparison.Ordinal);
         await StartAndStopAsync(new RenamedShop());
     }
 

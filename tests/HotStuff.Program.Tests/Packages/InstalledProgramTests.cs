@@ -1,7 +1,9 @@
 namespace HotStuff.Packages.Tests;
 
 /// <summary>The program, from its packages to a running replica.</summary>
-public sealed class InstalledProgramTests(ProgramPackage folder) : IClassFixture<ProgramPackage>
+[Collection(nameof(PackageFolder))]
+[Trait("Run", "long")]
+public sealed class InstalledProgramTests(PackageFolder folder)
 {
     [Fact]
     public async Task The_program_is_installed_from_its_package_and_runs_a_replica()

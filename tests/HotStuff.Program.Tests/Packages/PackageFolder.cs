@@ -4,16 +4,12 @@ using System.Xml.Linq;
 
 namespace HotStuff.Packages.Tests;
 
-/// <summary>All packages of this build.</summary>
-public sealed class AllPackages() : PackageFolder("HotStuff.Akka.sln");
-
-/// <summary>The packages of the program, for this platform only.</summary>
-public sealed class ProgramPackage() : PackageFolder("src/HotStuff.Host", "-p:OnlyThisPlatform=true");
+/// <summary>The tests that share one set of packages.</summary>
+[CollectionDefinition(nameof(PackageFolder))]
+public sealed class PackageUsers : ICollectionFixture<PackageFolder>;
 
 /// <summary>A folder with this build's packages, and next to it the folder of a user who has installed the program from them.</summary>
-/// <param name="packed">The project or solution that is packed.</param>
-/// <param name="options">Options for packing.</param>
-public abstract class PackageFolder(string packed, params string[] options) : IAsyncLifetime
+public sealed class PackageFolder : IAsyncLifetime
 {
     private readonly TemporaryDirectory _directory = new();
 
@@ -47,7 +43,7 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
             """);
 
         var repository = new Shell(Checkout.Root, new Dictionary<string, string> { ["MinVerVersionOverride"] = Version });
-        await repository.RunAsync("dotnet", ["pack", packed, "--no-build", "-c", BuildFacts.Configuration, "-o", Folder, .. options]);
+        await repository.RunAsync("dotnet", "pack", "--no-build", "-c", BuildFacts.Configuration, "-o", Folder);
         await Shell().RunAsync("dotnet", "tool", "install", "hotstuff", "--tool-path", ToolFolder, "--source", Folder);
     }
 

@@ -6,7 +6,9 @@ using System.Xml.Linq;
 namespace HotStuff.Packages.Tests;
 
 /// <summary>The packages, as users get them.</summary>
-public sealed partial class PackageTests(AllPackages folder) : IClassFixture<AllPackages>
+[Collection(nameof(PackageFolder))]
+[Trait("Run", "long")]
+public sealed partial class PackageTests(PackageFolder folder)
 {
     [Fact]
     public void Every_library_is_a_package_with_its_own_description()

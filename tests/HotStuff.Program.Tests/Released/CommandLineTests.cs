@@ -8,7 +8,7 @@ public sealed class CommandLineTests
 {
     public static TheoryData<string> Experiments =>
     [
-        .. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Experiments"))
+        .. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Released", "Experiments"))
             .Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal),
     ];
 
@@ -38,7 +38,7 @@ public sealed class CommandLineTests
     [MemberData(nameof(Experiments))]
     public void A_released_experiment_file_is_still_valid(string file)
     {
-        var definition = ExperimentFile.Load(Path.Combine(AppContext.BaseDirectory, "Experiments", file));
+        var definition = ExperimentFile.Load(Path.Combine(AppContext.BaseDirectory, "Released", "Experiments", file));
         var bench = Host.Program.CommandLine.Create();
 
         Assert.NotEmpty(definition.Charts);

@@ -6,7 +6,7 @@ internal static class ReleasedList
     /// <summary>The lines of a list.</summary>
     public static IReadOnlyList<string> Read(string name)
     {
-        var lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Lists", name));
+        var lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Released", "Lists", name));
         Assert.NotEmpty(lines);
         return lines;
     }

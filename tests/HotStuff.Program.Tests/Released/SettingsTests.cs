@@ -14,7 +14,7 @@ public sealed class SettingsTests
     [InlineData("hotstuff-format-5.conf")]
     public void The_released_reference_is_still_a_valid_file(string name)
     {
-        var file = Path.Combine(AppContext.BaseDirectory, "Lists", name);
+        var file = Path.Combine(AppContext.BaseDirectory, "Released", "Lists", name);
 
         // A key that does not exist any more, or a value that is not allowed any more, is refused.
         var settings = NodeSettings.From(NodeConfiguration.Load(file, Nothing));

@@ -12,7 +12,7 @@ internal static class StoredFiles
     /// <summary>Unpacks an archive such as <c>format-4/defaults</c>, and returns the path of its folder.</summary>
     public static string Extract(this TemporaryDirectory files, string archive)
     {
-        var path = Path.Combine(AppContext.BaseDirectory, "Data", $"{archive}.tar.gz");
+        var path = Path.Combine(AppContext.BaseDirectory, "Released", "Data", $"{archive}.tar.gz");
         using var content = new GZipStream(File.OpenRead(path), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(content, files.Path, overwriteFiles: false);
         return files.File(Path.GetFileName(archive));

@@ -145,9 +145,8 @@ public class ArchitectureTests
         Assert.Contains("HotStuff.Cluster", users);
         Assert.Empty(users.Except(
         [
-            "HotStuff.Network", "HotStuff.Network.Tests", "HotStuff.Cluster", "HotStuff.Cluster.Tests",
-            "HotStuff.Persistence", "HotStuff.Persistence.Tests", "HotStuff.Benchmarks", "Sharding",
-            "HotStuff.Samples.Tests", "Auctions.Tests",
+            "HotStuff.Network", "HotStuff.Cluster", "HotStuff.Persistence", "HotStuff.Benchmarks", "Sharding",
+            "HotStuff.Node.Tests", "HotStuff.PublicApi.Tests", "Auctions.Tests",
         ]));
     }
 

@@ -1,3 +1,7 @@
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
+
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>While the chain responds, no actor opens a circuit breaker for the others. Here one failure would.</summary>

@@ -1,7 +1,10 @@
 using System.Buffers;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
+using HotStuff.Client;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Sharding;

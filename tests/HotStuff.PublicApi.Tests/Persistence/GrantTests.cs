@@ -1,6 +1,9 @@
 using Akka.Configuration;
 using Akka.Event;
+using HotStuff.Client;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -1,5 +1,8 @@
 using Akka.Hosting;
 using Akka.Streams.Dsl;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 using Microsoft.Extensions.Hosting;
 
 namespace HotStuff.Persistence.Tests;

@@ -1,6 +1,9 @@
 using Akka.Coordination;
 using Akka.Hosting;
 using Akka.Serialization;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -8,7 +11,7 @@ namespace HotStuff.Persistence.Tests;
 
 public sealed class SettingsTests
 {
-    internal const string Secret = """akka.actor.serializers.secret = "HotStuff.Persistence.Tests.Reversing, HotStuff.Persistence.Tests" """;
+    internal const string Secret = """akka.actor.serializers.secret = "HotStuff.Persistence.Tests.Reversing, HotStuff.PublicApi.Tests" """;
 
     private readonly Tap _chain = new(new InMemoryClient(new EventStore()));
 

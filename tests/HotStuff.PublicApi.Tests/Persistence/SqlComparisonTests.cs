@@ -3,6 +3,9 @@ using Akka.Configuration;
 using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Query;
 using Akka.Streams.Dsl;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 
@@ -11,8 +14,8 @@ namespace HotStuff.Persistence.Tests;
 public sealed class SqlComparisonTests
 {
     private const string Adapter = """
-        event-adapters.split = "HotStuff.Persistence.Tests.Splitter, HotStuff.Persistence.Tests"
-        event-adapter-bindings { "HotStuff.Persistence.Tests.Pair, HotStuff.Persistence.Tests" = split }
+        event-adapters.split = "HotStuff.Persistence.Tests.Splitter, HotStuff.PublicApi.Tests"
+        event-adapter-bindings { "HotStuff.Persistence.Tests.Pair, HotStuff.PublicApi.Tests" = split }
         """;
 
     private static readonly string[] Ids = ["a", "ab", "b/ü", "c"];

@@ -28,12 +28,12 @@ public sealed partial class ReadmeTests
 
     [Fact]
     public void The_scenario_of_the_readme_is_the_one_that_these_tests_run() =>
-        Assert.Contains(Checkout.Read("tests/HotStuff.Samples.Tests/ViewChangeScenario.cs"), Blocks);
+        Assert.Contains(Checkout.Read("tests/HotStuff.PublicApi.Tests/Samples/ViewChangeScenario.cs"), Blocks);
 
     [Fact]
     public void The_scenario_of_the_manual_is_that_of_the_service_template() => Assert.EndsWith(
         Assert.Single(Code().Matches(Checkout.Read("docs/start/testkit.md"))).Groups["code"].Value,
-        Checkout.Read("tests/HotStuff.Samples.Tests/Auctions/ViewChangeTests.cs"),
+        Checkout.Read("tests/HotStuff.PublicApi.Tests/Samples/Auctions/ViewChangeTests.cs"),
         StringComparison.Ordinal);
 
     [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

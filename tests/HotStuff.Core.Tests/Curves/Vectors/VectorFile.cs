@@ -8,7 +8,7 @@ internal static class VectorFile
 {
     public static JsonElement Read(string name)
     {
-        using var document = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Vectors", name)));
+        using var document = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Curves", "Vectors", name)));
         return document.RootElement.Clone();
     }
 

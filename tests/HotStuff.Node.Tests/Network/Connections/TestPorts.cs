@@ -8,10 +8,9 @@ namespace HotStuff.Network.Tests;
 /// <summary>Free loopback ports below the ephemeral range, different for each call.</summary>
 internal static class TestPorts
 {
-    private const int Count = 4_500;
-
-    // Two test projects compile this file. They may run at the same time, so each has its own range.
-    private static readonly int First = typeof(TestPorts).Assembly.GetName().Name == "HotStuff.Network.Tests" ? 10_000 : 10_000 + Count;
+    // The ports of FreePorts lie above.
+    private const int First = 10_000;
+    private const int Count = 4_000;
 
     private static int _last = Environment.ProcessId * 40;
 

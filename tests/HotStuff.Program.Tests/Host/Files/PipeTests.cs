@@ -17,7 +17,7 @@ public sealed class PipeTests : IDisposable
 
     public PipeTests()
     {
-        var stored = Path.Combine(Checkout.Root, "tests/HotStuff.Released.Tests/Data/format-4/history.tar.gz");
+        var stored = Path.Combine(Checkout.Root, "tests/HotStuff.Program.Tests/Released/Data/format-4/history.tar.gz");
         using var archive = new GZipStream(File.OpenRead(stored), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, _folder.Path, overwriteFiles: false);
         Directory.CreateDirectory(PathOf("temporary"));

@@ -1,3 +1,7 @@
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
+
 namespace HotStuff.Persistence.Tests;
 
 public sealed class EventImportTests

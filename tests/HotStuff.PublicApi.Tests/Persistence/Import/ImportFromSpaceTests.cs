@@ -1,10 +1,14 @@
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
+
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>Imports from another space, which needs no database.</summary>
 public sealed class ImportFromSpaceTests
 {
     private const string Adapter = """
-        event-adapters.version = "HotStuff.Persistence.Tests.Versioner, HotStuff.Persistence.Tests"
+        event-adapters.version = "HotStuff.Persistence.Tests.Versioner, HotStuff.PublicApi.Tests"
         event-adapter-bindings { "System.Object" = version }
         """;
 

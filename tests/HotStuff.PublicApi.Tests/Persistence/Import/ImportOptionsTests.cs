@@ -1,6 +1,9 @@
 using Akka;
 using Akka.Persistence.Fsm;
 using Akka.Streams.Dsl;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 
@@ -20,7 +23,7 @@ public sealed class ImportOptionsTests : IAsyncLifetime
             old-journal { class = "HotStuff.Persistence.ChainJournal, HotStuff.Persistence", space = old }
             old-snapshots { class = "HotStuff.Persistence.ChainSnapshotStore, HotStuff.Persistence", space = old }
             old-queries { class = "HotStuff.Persistence.ReadJournalProvider, HotStuff.Persistence", write-plugin = old-journal }
-            tagless.class = "HotStuff.Persistence.Tests.TaglessQueries, HotStuff.Persistence.Tests"
+            tagless.class = "HotStuff.Persistence.Tests.TaglessQueries, HotStuff.PublicApi.Tests"
             akka.persistence.journal.second { class = "HotStuff.Persistence.ChainJournal, HotStuff.Persistence", space = second }
             akka.persistence.snapshot-store.second { class = "HotStuff.Persistence.ChainSnapshotStore, HotStuff.Persistence", space = second }
             """);

@@ -2,6 +2,9 @@ using System.Text;
 using Akka.Configuration;
 using Akka.Persistence.Sql;
 using Akka.Serialization;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 using Microsoft.Data.Sqlite;
 using Sharding;
 
@@ -12,8 +15,8 @@ namespace HotStuff.Persistence.Tests;
 public sealed class ImportTests : IAsyncLifetime
 {
     private const string Adapter = """
-        event-adapters.split = "HotStuff.Persistence.Tests.Splitter, HotStuff.Persistence.Tests"
-        event-adapter-bindings { "HotStuff.Persistence.Tests.Pair, HotStuff.Persistence.Tests" = split }
+        event-adapters.split = "HotStuff.Persistence.Tests.Splitter, HotStuff.PublicApi.Tests"
+        event-adapter-bindings { "HotStuff.Persistence.Tests.Pair, HotStuff.PublicApi.Tests" = split }
         """;
 
     private const string OnSql = $$"""akka.persistence { journal.plugin = {{Database.Journal}}, snapshot-store.plugin = {{Database.SnapshotStore}} }""";
@@ -131,7 +134,7 @@ public sealed class ImportTests : IAsyncLifetime
     {
         var sql = await FillAsync();
         var encrypting = Start("""
-            akka.actor.serializers.salted = "HotStuff.Persistence.Tests.SaltedSerializer, HotStuff.Persistence.Tests"
+            akka.actor.serializers.salted = "HotStuff.Persistence.Tests.SaltedSerializer, HotStuff.PublicApi.Tests"
             akka.persistence { hotstuff.space = other, journal.hotstuff.serializer = salted, snapshot-store.hotstuff.serializer = salted }
             """);
         await (await sql.RecoverAsync("b/ü")).RunAsync(actor => actor.SaveSnapshot(new Pair(3, 4)));

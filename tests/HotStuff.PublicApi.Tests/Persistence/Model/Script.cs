@@ -1,5 +1,8 @@
 using Akka.Coordination;
 using Akka.Streams.Dsl;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

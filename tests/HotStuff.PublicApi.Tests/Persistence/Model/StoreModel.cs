@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

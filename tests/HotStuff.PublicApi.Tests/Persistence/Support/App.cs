@@ -5,6 +5,9 @@ using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using HotStuff.Client;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 
