@@ -88,7 +88,7 @@ internal static class MutantCompiler
     private static string? LineOf(Location location) =>
         location.SourceTree?.GetText().Lines.GetLineFromPosition(location.SourceSpan.Start).ToString().Trim();
 
-    /// <summary>The sources that the regular build has generated for Protocol Buffers and regular expressions.</summary>
+    /// <summary>The sources that the regular build has generated for regular expressions.</summary>
     private static IEnumerable<string> GeneratedIn(string folder)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);

@@ -177,7 +177,14 @@ public class ArchitectureTests
     [Theory]
     [InlineData("src/HotStuff.Consensus/Safety/Decisions.g.cs")]
     [InlineData("src/simulation/HotStuff.Simulation/Model/Replay.g.cs")]
-    public void Compiled_proofs_fit_their_sources(string compiled)
+    public void Compiled_proofs_fit_their_sources(string compiled) => AssertCurrent(compiled, "proofs/generate.sh");
+
+    [Theory]
+    [InlineData("src/network/HotStuff.ClientProtocol/proto/Client.g.cs")]
+    [InlineData("src/network/HotStuff.Network/proto/Hotstuff.g.cs")]
+    public void Generated_messages_fit_their_proto_files(string compiled) => AssertCurrent(compiled, "src/network/generate.sh");
+
+    private static void AssertCurrent(string compiled, string generator)
     {
         var sources = File.ReadLines(Path.Combine(Checkout.Root, compiled))
             .Select(line => line.Split(' '))
@@ -189,7 +196,7 @@ public class ArchitectureTests
             var source = Checkout.Read(words[2]).ReplaceLineEndings("\n");
             Assert.True(
                 words[1] == Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(source))),
-                $"{words[2]} has changed: run proofs/generate.sh");
+                $"{words[2]} has changed: run {generator}");
         });
     }
 
