@@ -9,7 +9,7 @@ if (($# % 2)); then
 fi
 root=$(cd "$(dirname "$0")/.." && pwd)
 
-dotnet build -c Release "$root/src/HotStuff.Host" >&2
+dotnet build -c Release "$root/src/HotStuff.Host" -p:Precompile=true >&2
 dotnet build -c Release "$root/benchmarks/HotStuff.Benchmarks" >&2
 dotnet publish "$root/samples/Auctions" --use-current-runtime --self-contained -o "$root/samples/Auctions/bin/compare" >&2
 dotnet publish "$root/samples/Settlement" --use-current-runtime -p:PublishReadyToRun=true -o "$root/samples/Settlement/bin/compare" >&2
