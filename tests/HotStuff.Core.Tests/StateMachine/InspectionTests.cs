@@ -94,7 +94,7 @@ public sealed class InspectionTests
             {
                 Authority = authority,
                 Caller = name,
-                Session = Client(session),
+                Session = Make.Client(session),
             };
     }
 

@@ -19,7 +19,7 @@ internal sealed class QuotaChain
 
     public ProtocolLimits Limits => _epochs[^1];
 
-    public Block Last { get; private set; } = Chains.Genesis;
+    public Block Last { get; private set; } = Chains.GenesisBlock;
 
     public DateTimeOffset Now => DateTimeOffset.UnixEpoch.AddSeconds(Last.Height.Number);
 

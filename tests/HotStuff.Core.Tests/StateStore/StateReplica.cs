@@ -67,7 +67,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
     /// <summary>Commits a block with these commands.</summary>
     public Block Commit(params IEnumerable<byte[]> commands)
     {
-        var block = Child(State.Last ?? Chains.Genesis, commands);
+        var block = Child(State.Last ?? Chains.GenesisBlock, commands);
         Commit(block);
         return block;
     }

@@ -115,7 +115,7 @@ public sealed class StoredStateTests : IDisposable
         replica.Disk.Reads = _ => throw StateErrors.Damaged("The state", "a bad block");
 
         Assert.Throws<StoreException>(() => replica.State.Query([], new ArrayBufferWriter<byte>()));
-        Assert.Throws<StoreException>(() => replica.State.Execute(StateReplica.Child(Chains.Genesis, [[1]])));
+        Assert.Throws<StoreException>(() => replica.State.Execute(StateReplica.Child(Chains.GenesisBlock, [[1]])));
         Assert.True(replica.Disk.IsSuspect);
     }
 
@@ -233,7 +233,7 @@ public sealed class StoredStateTests : IDisposable
             KeyValueCommand.CompareAndSwap("d"u8, [], []), KeyValueCommand.Put("blind"u8, []), [(byte)KeyValueOperation.Increment], [],
         ];
 
-        stored.ReadAhead(StateReplica.Child(Chains.Genesis, Enumerable.Repeat(commands, 20).SelectMany(all => all)));
+        stored.ReadAhead(StateReplica.Child(Chains.GenesisBlock, Enumerable.Repeat(commands, 20).SelectMany(all => all)));
 
         Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref reads) == 80, Eventually.Deadline), $"{reads} reads");
     }
@@ -247,7 +247,7 @@ public sealed class StoredStateTests : IDisposable
         using var stored = new StoredState(
             new(new ReplicatedState(new KeyValueStore(), Formats.Default.Limits), Chains.Chain, store, disk, IsOnDisk: true));
         stored.Start(Height.Genesis);
-        List<Block> blocks = [Chains.Genesis];
+        List<Block> blocks = [Chains.GenesisBlock];
         for (var i = 0; i < 10; i++)
             blocks.Add(StateReplica.Child(blocks[^1], KeyValueCommand.Get("a"u8)));
         store.Commit([.. blocks.Skip(1)]);
@@ -271,7 +271,7 @@ public sealed class StoredStateTests : IDisposable
         while (chain.Count < blocks)
         {
             var commands = Enumerable.Range(0, random.Next(12)).Select(_ => Command(random));
-            var block = StateReplica.Child(steady.State.Last ?? Chains.Genesis, commands);
+            var block = StateReplica.Child(steady.State.Last ?? Chains.GenesisBlock, commands);
             chain.Add((block, Text(steady.Commit(block))));
             if (steady.Store.Snapshots.All is [.., var newest])
                 checkpoints[newest.Height] = newest.Manifest.Digest;

@@ -18,7 +18,7 @@ public sealed class BlockFilesTests : IDisposable
     [InlineData(Durability.Os)]
     public void Large_blocks_are_not_in_the_log_and_survive_a_restart_with_any_durability(Durability later)
     {
-        var blocks = After(Genesis, 6, Large);
+        var blocks = After(GenesisBlock, 6, Large);
         using (var store = Open())
         {
             store.Persist(RecordOf(blocks[^1]), blocks);
@@ -51,7 +51,7 @@ public sealed class BlockFilesTests : IDisposable
     {
         var formats = new Formats(Limits with { BatchDigests = false });
         using var store = RocksDbStore.Open(_data, Chain, formats.Limits, Durability.Fsync);
-        Vote(store, After(Genesis, 2, Large, formats));
+        Vote(store, After(GenesisBlock, 2, Large, formats));
 
         Assert.Empty(Files);
     }
@@ -60,7 +60,7 @@ public sealed class BlockFilesTests : IDisposable
     public void Small_blocks_and_writes_without_an_fsync_use_no_file()
     {
         using var store = Open();
-        var small = After(Genesis, 2);
+        var small = After(GenesisBlock, 2);
         var large = After(small[^1], 2, Large);
         Vote(store, small);
         store.Put(large[..1]);
@@ -72,7 +72,7 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_file_is_used_again_once_all_its_blocks_are_pruned_and_deleted_if_nothing_needs_it()
     {
-        var blocks = After(Genesis, 6, BlockFiles.FileBytes / 2);
+        var blocks = After(GenesisBlock, 6, BlockFiles.FileBytes / 2);
         using (var store = Open())
         {
             Vote(store, blocks[..4]);
@@ -93,10 +93,10 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_file_is_kept_for_its_highest_block_though_a_lower_one_came_later()
     {
-        var (small, high) = (After(Genesis, 2), After(Genesis, 3, Large)[^1]);
+        var (small, high) = (After(GenesisBlock, 2), After(GenesisBlock, 3, Large)[^1]);
         using (var store = Open())
         {
-            store.Persist(RecordOf(high), high, Child(Genesis, 9, Large));
+            store.Persist(RecordOf(high), high, Child(GenesisBlock, 9, Large));
             store.Commit(small);
         }
 
@@ -112,7 +112,7 @@ public sealed class BlockFilesTests : IDisposable
     [InlineData("deleted")]
     public void Damage_of_a_file_is_noticed(string damage)
     {
-        var block = Child(Genesis, 1, Large);
+        var block = Child(GenesisBlock, 1, Large);
         using (var store = Open())
             store.Persist(RecordOf(block), block);
         var file = Assert.Single(Files);
@@ -134,7 +134,7 @@ public sealed class BlockFilesTests : IDisposable
         Open().Dispose();
         Directory.CreateDirectory(Path.Combine(_data, "blocks"));
         File.WriteAllBytes(Path.Combine(_data, "blocks", "0"), []);
-        var block = Child(Genesis, 1, Large);
+        var block = Child(GenesisBlock, 1, Large);
         using (var store = Open())
             store.Persist(RecordOf(block), block);
         File.Delete(Path.Combine(_data, "blocks", "1"));
@@ -145,7 +145,7 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_reader_that_pruning_has_overtaken_finds_no_block_and_no_damage()
     {
-        var (old, small) = (Child(Genesis, 1, Large), Child(Child(Genesis, 1, Large), 2));
+        var (old, small) = (Child(GenesisBlock, 1, Large), Child(Child(GenesisBlock, 1, Large), 2));
         using (var store = Open())
         {
             Vote(store, [old, small]);

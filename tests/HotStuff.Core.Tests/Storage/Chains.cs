@@ -10,7 +10,7 @@ internal static class Chains
     public static readonly ChainId Chain = new(Digest.Of("a chain"u8));
     public static readonly ChainId OtherChain = new(Digest.Of("another chain"u8));
     public static readonly ProtocolLimits Limits = Formats.Default.Limits;
-    public static readonly Block Genesis = Block.Genesis(Chain);
+    public static readonly Block GenesisBlock = Block.Genesis(Chain);
 
     private static readonly Gen<Signature> Signatures = Gen.Byte.Array[0, 200].Select(bytes => new Signature(bytes));
     private static readonly Gen<BlockId> BlockIds = Gen.Byte.Array[Digest.Size].Select(bytes => new BlockId(new Digest(bytes)));

@@ -100,13 +100,13 @@ internal sealed class ChildProcess : IDisposable
     // Prints the height of each block when it is persisted, and commits its parent.
     private static void Write(RocksDbStore store, Formats formats)
     {
-        var block = Genesis;
+        var block = GenesisBlock;
         while (true)
         {
             var parent = block;
             block = Child(parent, parent.View.Number + 1, size: 500, formats);
             store.Persist(RecordOf(block), block);
-            if (parent != Genesis)
+            if (parent != GenesisBlock)
                 store.Commit([parent]);
             Console.WriteLine(block.Height.Number);
         }
@@ -116,7 +116,7 @@ internal sealed class ChildProcess : IDisposable
     private static void Vote(RocksDbStore store, Formats formats, Random random, bool prunes)
     {
         int[] sizes = [0, 0, 10, 500, 3_000, 30_000, 70_000, 300_000];
-        var block = store.LoadRecord()?.LastVote is { } vote ? store.Find(vote.Statement.Block)! : Genesis;
+        var block = store.LoadRecord()?.LastVote is { } vote ? store.Find(vote.Statement.Block)! : GenesisBlock;
         Console.Error.WriteLine($"voted {block.View.Number}");
         for (var rest = random.Next(40); rest > 0; rest--)
         {
@@ -143,7 +143,7 @@ internal sealed class ChildProcess : IDisposable
     // Prints the oldest kept height before and after each change. Prunes in steps, and occasionally restarts from a checkpoint.
     private static void Forget(RocksDbStore store)
     {
-        var tip = Genesis;
+        var tip = GenesisBlock;
         for (var round = 1; ; round++)
         {
             var blocks = After(tip, 600, size: 200);
@@ -162,7 +162,7 @@ internal sealed class ChildProcess : IDisposable
     // Prints each snapshot's height when it is written and when it is certified. Keeps two snapshots.
     private static void TakeSnapshots(RocksDbStore store)
     {
-        for (var block = Child(Genesis, 1); ; block = Child(block, block.View.Number + 1))
+        for (var block = Child(GenesisBlock, 1); ; block = Child(block, block.View.Number + 1))
         {
             var snapshot = store.Snapshots.Write(SnapshotOf(block), new ReadOnlySequence<byte>(ContentsOf(block.Height.Number)));
             Console.WriteLine($"written {block.Height.Number}");
@@ -175,7 +175,7 @@ internal sealed class ChildProcess : IDisposable
     // Prints each piece of a snapshot as it arrives, and each snapshot when it is complete.
     private static void FetchSnapshots(RocksDbStore store)
     {
-        for (var block = Child(Genesis, 1); ; block = Child(block, block.View.Number + 1))
+        for (var block = Child(GenesisBlock, 1); ; block = Child(block, block.View.Number + 1))
         {
             var manifest = SnapshotOf(block);
             var contents = ContentsOf(block.Height.Number);

@@ -9,7 +9,7 @@ namespace HotStuff.Storage.Tests;
 public sealed class EncodingTests
 {
     private static readonly ProtocolLimits Small = Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 };
-    private static readonly SnapshotManifest Manifest = SnapshotManifest.Of(After(Genesis, 5)[^1], new ReadOnlySequence<byte>(new byte[2500]), 1024);
+    private static readonly SnapshotManifest Manifest = SnapshotManifest.Of(After(GenesisBlock, 5)[^1], new ReadOnlySequence<byte>(new byte[2500]), 1024);
 
     private static readonly Gen<Evidence> EvidenceGen = Gen.OneOf(
         Gen.Select(Gen.Int[0, 30], Gen.Long, Gen.Byte.Array[0, 100]).Select((culprit, view, bytes) => (Evidence)new DoubleProposal(

@@ -20,7 +20,7 @@ public sealed class FullDiskTests : IDisposable
         var data = Path.Combine(disk.Path, "data");
         var ballast = Path.Combine(disk.Path, "ballast");
         File.WriteAllBytes(ballast, new byte[8 * 1024 * 1024]);
-        var block = Genesis;
+        var block = GenesisBlock;
         SafetyRecord? written = null;
         using (var store = RocksDbStore.Open(data, Chain, Limits, durability))
         {

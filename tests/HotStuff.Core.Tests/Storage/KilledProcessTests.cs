@@ -78,7 +78,7 @@ public sealed class KilledProcessTests : IDisposable
         Assert.Equal(Enumerable.Range(1, all.Count).Select(height => (long)height), all.Select(one => one.Height.Number));
         Assert.InRange(all.Count, whole, whole + 1);
         Assert.All(all, one => Assert.True(ContentsOf(one.Height.Number).AsSpan().SequenceEqual(Store.Snapshots.ReadAll(one.Manifest.Digest))));
-        var under = After(Genesis, all.Count + 1)[^1];
+        var under = After(GenesisBlock, all.Count + 1)[^1];
         var manifest = SnapshotOf(under);
         using var partial = Store.Snapshots.Fetch(manifest, CertificateOf(manifest));
         var came = said.Where(line => line.StartsWith($"piece {under.Height.Number} ", StringComparison.Ordinal)).Select(line => int.Parse(line.Split(' ')[2])).ToList();

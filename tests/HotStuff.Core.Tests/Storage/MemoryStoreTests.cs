@@ -10,7 +10,7 @@ public sealed class MemoryStoreTests : ReplicaStoreContract
     [Fact]
     public void Committed_blocks_beyond_the_limit_are_dropped_oldest_first()
     {
-        var blocks = After(Genesis, 10, size: 1000);
+        var blocks = After(GenesisBlock, 10, size: 1000);
         var three = blocks[7..].Sum(block => block.Encoded.Length);
         using var store = new MemoryStore(Chain, three);
 
@@ -26,7 +26,7 @@ public sealed class MemoryStoreTests : ReplicaStoreContract
     [Fact]
     public void The_last_committed_block_stays_whatever_the_limit()
     {
-        var blocks = After(Genesis, 3);
+        var blocks = After(GenesisBlock, 3);
         using var store = new MemoryStore(Chain, retainedBytes: 0);
         store.Commit(blocks);
         store.Put(After(blocks[2], 2));

@@ -92,7 +92,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
                 if (vote is not null)
                 {
                     var parent = ChildProcess.Uncommitted(store, store.Find(vote.Statement.Block)!)[0].Parent;
-                    Assert.Equal(store.FindCommitted(store.CommittedHeight)?.Id ?? Genesis.Id, parent);
+                    Assert.Equal(store.FindCommitted(store.CommittedHeight)?.Id ?? GenesisBlock.Id, parent);
                     for (var height = store.OldestHeight; height <= store.CommittedHeight; height = height.Next)
                         Assert.NotNull(store.FindCommitted(height));
                 }

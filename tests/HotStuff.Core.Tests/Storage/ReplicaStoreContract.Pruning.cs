@@ -9,7 +9,7 @@ public abstract partial class ReplicaStoreContract
     [Fact]
     public void Pruned_blocks_are_gone_and_the_last_committed_one_never_is()
     {
-        var blocks = After(Genesis, 10);
+        var blocks = After(GenesisBlock, 10);
         Store.Commit(blocks);
         Assert.Equal(new Height(1), Store.OldestHeight);
         Store.Prune(new Height(4));
@@ -25,7 +25,7 @@ public abstract partial class ReplicaStoreContract
     [Fact]
     public void A_restart_from_a_checkpoint_leaves_its_block_and_what_is_above_it()
     {
-        var blocks = After(Genesis, 12);
+        var blocks = After(GenesisBlock, 12);
         Store.Commit(blocks[..3]);
         Store.Put([blocks[3], blocks[10]]);
         Store.Restart(blocks[8]);
@@ -40,7 +40,7 @@ public abstract partial class ReplicaStoreContract
     [Fact]
     public void A_restart_from_a_stored_uncommitted_block_commits_it()
     {
-        var blocks = After(Genesis, 3);
+        var blocks = After(GenesisBlock, 3);
         Store.Put(blocks);
         Store.Restart(blocks[1]);
         Assert.Equal([blocks[2].Id], Ids(Store.Uncommitted()));
@@ -50,7 +50,7 @@ public abstract partial class ReplicaStoreContract
     [Fact]
     public async Task A_restart_while_blocks_are_pruned_is_not_undone()
     {
-        var blocks = After(Genesis, 6_000, size: 0);
+        var blocks = After(GenesisBlock, 6_000, size: 0);
         for (var start = 0; start < blocks.Length; start += 1_000)
         {
             // Pruned in steps of 256: the restart comes between two of them.

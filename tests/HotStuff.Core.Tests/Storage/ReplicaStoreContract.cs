@@ -45,8 +45,8 @@ public abstract partial class ReplicaStoreContract : IDisposable
         Assert.Null(Store.LoadRecord());
         Assert.Equal(Height.Genesis, Store.CommittedHeight);
         Assert.Empty(Store.Uncommitted());
-        Assert.Equal(Genesis.Id, Store.Find(Genesis.Id)!.Id);
-        Assert.Equal(Genesis.Id, Store.FindCommitted(Height.Genesis)!.Id);
+        Assert.Equal(GenesisBlock.Id, Store.Find(GenesisBlock.Id)!.Id);
+        Assert.Equal(GenesisBlock.Id, Store.FindCommitted(Height.Genesis)!.Id);
         Assert.Null(Store.FindCommitted(new Height(1)));
         Assert.Null(Store.FindCommitted(new Height(-1)));
         Assert.Null(Store.Find(default));
@@ -65,7 +65,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void A_persisted_block_is_found_with_its_record()
     {
-        var block = Child(Genesis, 1);
+        var block = Child(GenesisBlock, 1);
         Store.Persist(RecordOf(block), block);
 
         Assert.Equal(RecordOf(block), Store.LoadRecord());
@@ -77,7 +77,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Storing_a_block_is_idempotent()
     {
-        var block = Child(Genesis, 1);
+        var block = Child(GenesisBlock, 1);
         Store.Put([block, block]);
         Store.Persist(RecordOf(block), block);
         Store.Put([block]);
@@ -93,7 +93,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Committed_blocks_are_found_by_height_and_by_id_and_are_uncommitted_no_more()
     {
-        var blocks = After(Genesis, 5);
+        var blocks = After(GenesisBlock, 5);
         Store.Put(blocks);
         Store.Commit(blocks[..2]);
         Store.Commit(blocks[2..3]);
@@ -112,7 +112,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Committing_keeps_blocks_that_the_store_did_not_have()
     {
-        var blocks = After(Genesis, 3, size: 0);
+        var blocks = After(GenesisBlock, 3, size: 0);
         Store.Put(blocks[1..2]);
         Store.Commit(blocks);
 
@@ -123,7 +123,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void The_certificate_of_the_last_committed_block_stays_until_another_block_is_the_last_one()
     {
-        var blocks = After(Genesis, 3);
+        var blocks = After(GenesisBlock, 3);
         Assert.Null(Store.LastCertificate);
 
         Store.Commit(blocks[..2], blocks[2].Justify);
@@ -143,7 +143,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Uncommitted_blocks_come_back_lowest_first_whatever_order_they_came_in()
     {
-        var blocks = After(Genesis, 5);
+        var blocks = After(GenesisBlock, 5);
         var fork = Child(blocks[1], 9);
         Store.Put([blocks[4], blocks[0]]);
         Store.Persist(RecordOf(blocks[2]), blocks[2]);
@@ -157,8 +157,8 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Blocks_that_conflict_with_committed_ones_are_dropped()
     {
-        var blocks = After(Genesis, 3);
-        var loser = Child(Genesis, 7);
+        var blocks = After(GenesisBlock, 3);
+        var loser = Child(GenesisBlock, 7);
         var losersChild = Child(loser, 8);
         var above = Child(losersChild, 9);
         Store.Put([loser, losersChild, above, .. blocks]);
@@ -176,8 +176,8 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void Conflicting_blocks_that_arrive_after_the_commit_are_not_stored()
     {
-        var late = Child(Genesis, 7);
-        Store.Commit(After(Genesis, 2));
+        var late = Child(GenesisBlock, 7);
+        Store.Commit(After(GenesisBlock, 2));
         Store.Put([late]);
         Store.Persist(RecordOf(late), late);
 
@@ -189,14 +189,14 @@ public abstract partial class ReplicaStoreContract : IDisposable
     [Fact]
     public void A_commit_that_does_not_continue_the_committed_chain_is_refused_and_changes_nothing()
     {
-        var blocks = After(Genesis, 4);
+        var blocks = After(GenesisBlock, 4);
         Store.Commit(blocks[..1]);
 
         Assert.Throws<ArgumentException>(() => Store.Commit(blocks[..1]));
         Assert.Throws<ArgumentException>(() => Store.Commit(blocks[2..]));
         Assert.Throws<ArgumentException>(() => Store.Commit([blocks[1], blocks[3]]));
         Assert.Throws<ArgumentException>(() => Store.Commit([blocks[2], blocks[1]]));
-        Assert.Throws<ArgumentException>(() => Store.Commit([Child(Child(Genesis, 5), 6)]));
+        Assert.Throws<ArgumentException>(() => Store.Commit([Child(Child(GenesisBlock, 5), 6)]));
         Assert.Equal(new Height(1), Store.CommittedHeight);
         Assert.Null(Store.Find(blocks[1].Id));
 
@@ -208,10 +208,10 @@ public abstract partial class ReplicaStoreContract : IDisposable
     public async Task Readers_see_whole_blocks_and_a_growing_chain_while_the_chain_grows()
     {
         var store = Store;
-        var blocks = After(Genesis, 300, size: 2000);
+        var blocks = After(GenesisBlock, 300, size: 2000);
         using var done = new CancellationTokenSource();
         var readers = Enumerable.Range(0, 3).Select(_ => Task.Run(() => ReadUntil(store, blocks, done.Token))).ToArray();
-        var parent = Genesis;
+        var parent = GenesisBlock;
         foreach (var block in blocks)
         {
             store.Put([Child(parent, 1000 + block.View.Number)]);

@@ -21,7 +21,7 @@ public sealed class RocksDbStoreOfFormat1Tests : RocksDbStoreTests
     [Fact]
     public void A_log_that_is_damaged_before_its_end_is_refused_because_it_could_hide_a_vote()
     {
-        foreach (var block in After(Genesis, 20))
+        foreach (var block in After(GenesisBlock, 20))
             Store.Persist(RecordOf(block), block);
         var log = Path.Combine(CopyData("damaged"), Path.GetFileName(LogFile()));
         var bytes = File.ReadAllBytes(log);
@@ -36,9 +36,9 @@ public sealed class RocksDbStoreOfFormat1Tests : RocksDbStoreTests
     [InlineData(false)]
     public void A_damaged_length_or_a_missing_end_in_the_log_is_not_mistaken_for_a_torn_write(bool cut)
     {
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         var second = (int)new FileInfo(LogFile()).Length;
-        foreach (var block in After(Genesis, 20))
+        foreach (var block in After(GenesisBlock, 20))
             Store.Persist(RecordOf(block), block);
         var copy = CopyData("damaged");
         var log = Path.Combine(copy, Path.GetFileName(LogFile()));
@@ -50,6 +50,6 @@ public sealed class RocksDbStoreOfFormat1Tests : RocksDbStoreTests
         AssertRefused("was flushed to its log", copy);
         File.Delete(Path.Combine(copy, "log.flushed"));
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Genesis), store.LoadRecord());
+        Assert.Equal(RecordOf(GenesisBlock), store.LoadRecord());
     }
 }

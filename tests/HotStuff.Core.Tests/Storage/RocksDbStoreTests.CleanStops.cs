@@ -9,7 +9,7 @@ public abstract partial class RocksDbStoreTests
     public void A_clean_stop_is_known_at_the_next_start_as_long_as_the_record_is_trusted()
     {
         Assert.False(Store.WasStoppedCleanly);
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         Assert.False(Store.WasStoppedCleanly);
         StopCleanly();

@@ -71,7 +71,7 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_store_with_data_and_no_format_is_refused()
     {
-        Store.Put(After(Genesis, 1));
+        Store.Put(After(GenesisBlock, 1));
         ChangeRaw(raw => raw.Remove("format"u8, raw.GetColumnFamily("meta")));
         AssertRefused("it has data but no format version", Data);
     }
@@ -93,7 +93,7 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_damaged_record_is_never_treated_as_missing()
     {
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         ChangeRaw(raw =>
         {
             var record = raw.Get("record"u8, raw.GetColumnFamily("record"));
@@ -108,24 +108,24 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_restored_copy_is_rejected_until_the_operator_acknowledges_it()
     {
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         var copy = CopyData("copy");
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         PutBack(copy);
         AssertRefused("it is at record 1, but record 2 was written", Data);
         AssertRefused("at most f replicas are affected at a time", Data);
 
         File.Delete(Path.Combine(Data, "record.generation"));
-        Assert.Equal(RecordOf(Genesis), Store.LoadRecord());
+        Assert.Equal(RecordOf(GenesisBlock), Store.LoadRecord());
     }
 
     [Fact]
     public void A_damaged_missing_or_older_generation_file_does_not_prevent_opening()
     {
         for (var i = 0; i < 3; i++)
-            Store.Persist(RecordOf(Genesis));
+            Store.Persist(RecordOf(GenesisBlock));
         Close();
         var file = Path.Combine(Data, "record.generation");
         var good = File.ReadAllBytes(file);
@@ -141,7 +141,7 @@ public abstract partial class RocksDbStoreTests
         Assert.NotNull(Store.LoadRecord());
         Close();
         Assert.Equal(good, File.ReadAllBytes(file));
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         File.WriteAllBytes(file, good);
         Assert.NotNull(Store.LoadRecord());
@@ -150,11 +150,11 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_store_that_was_written_before_records_were_counted_is_opened()
     {
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         ChangeRaw(raw => raw.Remove("generation"u8, raw.GetColumnFamily("record")));
         File.Delete(Path.Combine(Data, "record.generation"));
-        Assert.Equal(RecordOf(Genesis), Store.LoadRecord());
-        Store.Persist(RecordOf(Genesis));
+        Assert.Equal(RecordOf(GenesisBlock), Store.LoadRecord());
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         Assert.NotNull(Store.LoadRecord());
     }
@@ -162,7 +162,7 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_damaged_block_is_reported()
     {
-        var blocks = After(Genesis, 2);
+        var blocks = After(GenesisBlock, 2);
         Store.Commit(blocks);
         ChangeRaw(raw => ChangeBlock(raw, blocks[0], encoded => encoded[^1] ^= 1));
 
@@ -178,7 +178,7 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_substituted_block_is_detected()
     {
-        var blocks = After(Genesis, 2);
+        var blocks = After(GenesisBlock, 2);
         Store.Commit(blocks);
         ChangeRaw(raw => ChangeBlock(raw, blocks[0], encoded => blocks[1].Encoded.Span.CopyTo(encoded)));
 
@@ -188,7 +188,7 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_store_whose_last_committed_block_is_missing_is_refused()
     {
-        var blocks = After(Genesis, 2);
+        var blocks = After(GenesisBlock, 2);
         Store.Commit(blocks);
         ChangeRaw(raw => raw.Remove(BlockKey(blocks[1]), raw.GetColumnFamily("blocks")));
         AssertRefused($"block {blocks[1].Id} h2 is missing", Data);

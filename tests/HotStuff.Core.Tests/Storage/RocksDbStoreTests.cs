@@ -14,13 +14,13 @@ public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durabili
     [Fact]
     public void A_restored_copy_is_rejected_by_a_generation_file_that_was_updated_while_the_store_was_open()
     {
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
         var copy = CopyData("copy");
 
         // As after a kill: not closed.
         for (var i = 0; i < 1_100; i++)
-            Store.Persist(RecordOf(Genesis));
+            Store.Persist(RecordOf(GenesisBlock));
         File.Copy(Path.Combine(Data, "record.generation"), Path.Combine(copy, "record.generation"), overwrite: true);
         AssertRefused("it is at record 1, but record 1001 was written", copy);
     }
@@ -42,7 +42,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     [Fact]
     public void Pruning_checkpoint_restarts_and_evidence_survive_reopening()
     {
-        var blocks = After(Genesis, 12);
+        var blocks = After(GenesisBlock, 12);
         Store.Commit(blocks[..6]);
         Store.Prune(new Height(4));
         Store.Keep(Double(replica: 1, view: 1));
@@ -79,7 +79,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     [Fact]
     public void Data_of_an_epoch_with_larger_blocks_is_readable_in_one_with_smaller_blocks()
     {
-        Store.Commit([Child(Genesis, 1, size: 50_000)]);
+        Store.Commit([Child(GenesisBlock, 1, size: 50_000)]);
         var contents = new byte[300_000];
         var manifest = SnapshotManifest.Of(Store.FindCommitted(new Height(1))!, new(contents), Limits.SnapshotChunkBytes);
         Store.Snapshots.Write(manifest, new(contents));
@@ -96,7 +96,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     public async Task Pruning_does_not_rewrite_the_retained_blocks()
     {
         const long Megabyte = 1_000_000;
-        var tip = Commit(Genesis, 400);
+        var tip = Commit(GenesisBlock, 400);
         await Eventually.Holds(() => Tables().Sum(table => table.Length) > 60 * Megabyte);
         Store.Prune(new Height(100));
         var kept = Tables();
@@ -130,7 +130,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     // Writes 2 MB each round, and keeps as much.
     private protected void WriteAndPrune(int rounds)
     {
-        var block = Genesis;
+        var block = GenesisBlock;
         for (var round = 0; round < rounds; round++)
         {
             var blocks = After(block, 20, size: 100_000);
@@ -148,8 +148,8 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     [Fact]
     public void All_data_survives_reopening()
     {
-        var blocks = After(Genesis, 6);
-        var loser = Child(Genesis, 9);
+        var blocks = After(GenesisBlock, 6);
+        var loser = Child(GenesisBlock, 9);
         Store.Put([loser, .. blocks[..4]]);
         Store.Persist(RecordOf(blocks[4]), blocks[4]);
         Store.Commit(blocks[..3]);
@@ -174,7 +174,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     [InlineData("close")]
     public void A_commit_is_in_the_files_if_it_has_commands_and_after_a_flush_or_a_close(string reason)
     {
-        Store.Commit(After(Genesis, 1, size: reason == "commands" ? 10 : 0));
+        Store.Commit(After(GenesisBlock, 1, size: reason == "commands" ? 10 : 0));
         if (reason == "flush")
             Store.Flush();
         if (reason == "close")
@@ -198,7 +198,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     [Fact]
     public void A_store_of_many_large_blocks_comes_back_from_its_files()
     {
-        var blocks = After(Genesis, 100, size: 60_000);
+        var blocks = After(GenesisBlock, 100, size: 60_000);
         for (var i = 0; i < blocks.Length; i++)
         {
             Store.Persist(RecordOf(blocks[i]), blocks[i]);
@@ -223,11 +223,11 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     private void LoseEndsOfLog(int crashes)
     {
         var beginning = LengthWhenOpened();
-        var blocks = After(Genesis, 30);
+        var blocks = After(GenesisBlock, 30);
         for (var i = 0; i < blocks.Length; i++)
         {
             Store.Persist(RecordOf(blocks[i]), blocks[i]);
-            Store.Put([Child(i == 0 ? Genesis : blocks[i - 1], 100 + i)]);
+            Store.Put([Child(i == 0 ? GenesisBlock : blocks[i - 1], 100 + i)]);
             if (i >= 2)
                 Store.Commit(blocks[(i - 2)..(i - 1)]);
         }
@@ -297,7 +297,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         store.Dispose();
 
         Assert.Throws<ObjectDisposedException>(() => store.LoadRecord());
-        Assert.Throws<ObjectDisposedException>(() => store.Put(After(Genesis, 1)));
+        Assert.Throws<ObjectDisposedException>(() => store.Put(After(GenesisBlock, 1)));
         Assert.Throws<ObjectDisposedException>(() => store.Find(default));
     }
 

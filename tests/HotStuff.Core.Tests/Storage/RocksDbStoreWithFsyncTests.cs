@@ -31,7 +31,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     {
         // A new store's first write is only in RocksDB's log.
         var beginning = LengthWhenOpened();
-        var blocks = After(Genesis, 60);
+        var blocks = After(GenesisBlock, 60);
         for (var i = 0; i < blocks.Length; i++)
         {
             Store.Persist(RecordOf(blocks[i]), blocks[i]);
@@ -64,7 +64,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Votes_and_commits_of_empty_blocks_write_only_the_vote_log_and_survive_a_crash()
     {
         var beginning = LengthWhenOpened();
-        var blocks = After(Genesis, 10, size: 0);
+        var blocks = After(GenesisBlock, 10, size: 0);
         foreach (var block in blocks)
         {
             Store.Persist(RecordOf(block), block);
@@ -81,8 +81,8 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Fact]
     public void The_loss_of_the_last_vote_is_noticed_although_only_the_vote_log_had_it()
     {
-        Store.Persist(RecordOf(Child(Genesis, 1)));
-        Store.Persist(RecordOf(Child(Genesis, 2)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 1)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 2)));
         var copy = CopyData("damaged");
 
         FlipByte(Path.Combine(copy, Batches), at: (2 * 4096) + 100);
@@ -95,10 +95,10 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     {
         Formats = Formats.Unsigned;
         CreateOfFormat1();
-        Store.Persist(RecordOf(Genesis));
+        Store.Persist(RecordOf(GenesisBlock));
         Close();
-        Assert.Equal(RecordOf(Genesis), Store.LoadRecord());
-        Store.Persist(RecordOf(Genesis));
+        Assert.Equal(RecordOf(GenesisBlock), Store.LoadRecord());
+        Store.Persist(RecordOf(GenesisBlock));
         Assert.False(File.Exists(Path.Combine(Data, Batches)));
     }
 
@@ -106,7 +106,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Pairs_of_processes_of_an_earlier_epoch_do_not_hide_a_new_pair()
     {
         var change = EpochChange.Create(Epoch.Genesis.Next, new byte[] { 1 });
-        var end = new EndCertificate(EndStatement.Of(Chain, Child(Genesis, 1), change), new Signature(new byte[] { 2 }));
+        var end = new EndCertificate(EndStatement.Of(Chain, Child(GenesisBlock, 1), change), new Signature(new byte[] { 2 }));
         for (var instance = 1; instance <= IEvidenceStore.MaxPerReplica; instance++)
             Store.Keep(Pair(instance));
         Assert.False(Store.Keep(Pair(1000)));
@@ -128,7 +128,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         Formats = Formats.Unsigned;
         CreateOfFormat1();
         var change = EpochChange.Create(Epoch.Genesis.Next, new byte[] { 1 });
-        var end = new EndCertificate(EndStatement.Of(Chain, Child(Genesis, 1), change), new Signature(new byte[] { 2 }));
+        var end = new EndCertificate(EndStatement.Of(Chain, Child(GenesisBlock, 1), change), new Signature(new byte[] { 2 }));
         Store.Keep(new Handover(end, change));
         Close();
 
@@ -142,12 +142,12 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void After_the_vote_log_wraps_around_synced_writes_survive_or_their_damage_is_noticed()
     {
         for (var view = 1; view <= Many; view++)
-            Store.Persist(RecordOf(Child(Genesis, view)));
+            Store.Persist(RecordOf(Child(GenesisBlock, view)));
         var copy = CopyData("copy");
         Damage(Path.Combine(copy, Log), part: 0.97, isCut: true);
 
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Child(Genesis, Many)), store.LoadRecord());
+        Assert.Equal(RecordOf(Child(GenesisBlock, Many)), store.LoadRecord());
 
         // Damage before the latest write batches could hide a vote.
         var damaged = CopyData("damaged");
@@ -162,7 +162,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Without_block_files_large_blocks_are_synced_with_the_log_whose_damage_is_refused(bool isCut)
     {
         Formats = WithoutBlockFiles;
-        foreach (var block in After(Genesis, 20, size: 100_000))
+        foreach (var block in After(GenesisBlock, 20, size: 100_000))
             Store.Persist(RecordOf(block), block);
         var copy = CopyData("damaged");
         Damage(Path.Combine(copy, Log), part: 0.5, isCut);
@@ -178,7 +178,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Without_block_files_a_torn_write_of_a_large_block_keeps_the_previous_record(double written, bool nextStartWasInterrupted)
     {
         Formats = WithoutBlockFiles;
-        var blocks = After(Genesis, 6, size: 300_000);
+        var blocks = After(GenesisBlock, 6, size: 300_000);
         foreach (var block in blocks[..^1])
             Store.Persist(RecordOf(block), block);
         var copy = CopyData("copy");
@@ -206,13 +206,13 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         VoteLog.Create(Data);
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
-            Store.Persist(RecordOf(Child(Genesis, view)));
+            Store.Persist(RecordOf(Child(GenesisBlock, view)));
         var copy = CopyData("copy");
         File.Delete(Path.Combine(copy, "log.flushed"));
         Cut(Path.Combine(copy, Log), beginning);
 
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Child(Genesis, 5)), store.LoadRecord());
+        Assert.Equal(RecordOf(Child(GenesisBlock, 5)), store.LoadRecord());
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Without_block_files_alternating_small_and_large_blocks_are_all_there_after_a_power_loss()
     {
         Formats = WithoutBlockFiles;
-        var parent = Genesis;
+        var parent = GenesisBlock;
         var blocks = new List<Block>();
         var flushed = LengthWhenOpened();
         var whoFlushed = new HashSet<bool>();
@@ -253,15 +253,15 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void A_torn_vote_log_entry_keeps_the_previous_record()
     {
         var beginning = LengthWhenOpened();
-        Store.Persist(RecordOf(Child(Genesis, 1)));
-        Store.Persist(RecordOf(Child(Genesis, 2)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 1)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 2)));
         var copy = CopyData("copy");
         File.Delete(Path.Combine(copy, "log.flushed"));
         Cut(Path.Combine(copy, Log), beginning);
         FlipByte(Path.Combine(copy, Batches), at: (2 * 4096) + 100);
 
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Child(Genesis, 1)), store.LoadRecord());
+        Assert.Equal(RecordOf(Child(GenesisBlock, 1)), store.LoadRecord());
     }
 
     [Fact]
@@ -269,7 +269,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     {
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
-            Store.Persist(RecordOf(Child(Genesis, view)));
+            Store.Persist(RecordOf(Child(GenesisBlock, view)));
         Store.Flush();
         var copy = CopyData("damaged");
         File.Delete(Path.Combine(copy, "log.flushed"));
@@ -289,11 +289,11 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Fact]
     public void Vote_log_entries_of_another_store_are_ignored()
     {
-        Store.Persist(RecordOf(Child(Genesis, 1)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 1)));
         var entry = File.ReadAllBytes(Path.Combine(Data, Batches))[4096..8192];
         Close();
         Directory.Delete(Data, recursive: true);
-        Store.Persist(RecordOf(Child(Genesis, 2)));
+        Store.Persist(RecordOf(Child(GenesisBlock, 2)));
 
         // As if a client had sent a command with such a disk page in it.
         var copy = CopyData("copy");
@@ -304,7 +304,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         File.WriteAllBytes(Path.Combine(copy, Batches), pages);
 
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Child(Genesis, 2)), store.LoadRecord());
+        Assert.Equal(RecordOf(Child(GenesisBlock, 2)), store.LoadRecord());
     }
 
     [Fact]
@@ -312,7 +312,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     {
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
-            Store.Persist(RecordOf(Child(Genesis, view)));
+            Store.Persist(RecordOf(Child(GenesisBlock, view)));
         var copy = CopyData("damaged");
         Cut(Path.Combine(copy, Log), beginning);
         FlipByte(Path.Combine(copy, Batches), at: 4096);
@@ -323,12 +323,12 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         using (var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits))
         {
             Assert.Null(store.LoadRecord());
-            store.Persist(RecordOf(Child(Genesis, 9)));
+            store.Persist(RecordOf(Child(GenesisBlock, 9)));
         }
 
         Cut(Path.Combine(copy, Path.GetFileName(Directory.EnumerateFiles(copy, "*.log").Max(StringComparer.Ordinal)!)), beginning);
         using var again = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
-        Assert.Equal(RecordOf(Child(Genesis, 9)), again.LoadRecord());
+        Assert.Equal(RecordOf(Child(GenesisBlock, 9)), again.LoadRecord());
     }
 
     private static void Cut(string log, long length)

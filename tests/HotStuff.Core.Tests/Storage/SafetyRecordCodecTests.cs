@@ -53,14 +53,14 @@ public sealed class SafetyRecordCodecTests
     [Fact]
     public void A_record_of_another_chain_is_refused()
     {
-        var encoded = SafetyRecordCodec.Encode(OtherChain, RecordOf(Genesis));
+        var encoded = SafetyRecordCodec.Encode(OtherChain, RecordOf(GenesisBlock));
         AssertRefused(encoded, $"belongs to chain {OtherChain}, not to chain {Chain}");
     }
 
     [Fact]
     public void A_record_of_a_newer_version_is_refused_as_such()
     {
-        var encoded = SafetyRecordCodec.Encode(Chain, RecordOf(Genesis));
+        var encoded = SafetyRecordCodec.Encode(Chain, RecordOf(GenesisBlock));
         encoded[1 + "hotstuff/safety-record".Length] = 4;
         Seal(encoded);
         AssertRefused(encoded, "version 4");

@@ -7,7 +7,7 @@ namespace HotStuff.Storage.Tests;
 /// <summary>The contract of every snapshot store.</summary>
 public abstract class SnapshotContract
 {
-    private protected static readonly Block[] Blocks = After(Genesis, 10);
+    private protected static readonly Block[] Blocks = After(GenesisBlock, 10);
 
     private protected abstract ISnapshotStore Store { get; }
 

@@ -61,7 +61,7 @@ public sealed class MemberSecurityTests : IDisposable
     {
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, "correct-horse-battery-staple");
-        var port = TestPorts.Next();
+        var port = PeerPorts.Next();
         var settings = $$"""tls = required, ops { enabled = on, secret-file = "{{file}}", seeds = ["127.0.0.1:{{port}}"] }""";
         await using var nodes = new TestNodes(2) { Tls = TlsMode.Required };
         var own = ConfigurationFactory.ParseString($"hotstuff {{ log-level = off, ops.port = {port}, {settings} }}");

@@ -31,7 +31,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     [Trait("Run", "long")]
     public async Task A_member_follows_seeds_that_have_begun_another_cluster()
     {
-        var (seedPort, port) = (TestPorts.Next(), TestPorts.Next());
+        var (seedPort, port) = (PeerPorts.Next(), PeerPorts.Next());
         var old = Start(seedPort, "seed");
         var member = Start(port, "replica");
         await Eventually.Holds(() => old.Members.Count == 2 && member.Members.Count == 2);
@@ -113,7 +113,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     [Fact]
     public async Task A_node_that_is_no_member_yet_ends_without_waiting_for_others()
     {
-        var ops = Start("1 m", [$"127.0.0.1:{TestPorts.Next()}"]);
+        var ops = Start("1 m", [$"127.0.0.1:{PeerPorts.Next()}"]);
         await ops.LeaveAsync().WaitAsync(TimeSpan.FromSeconds(30));
         Assert.True(ops.System.WhenTerminated.IsCompleted);
     }

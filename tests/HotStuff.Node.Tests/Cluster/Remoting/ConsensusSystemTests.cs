@@ -18,7 +18,7 @@ public sealed class ConsensusSystemOnDotNettyTests() : ConsensusSystemTests("dot
 public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
-    private readonly PeerAddress[] _replicas = TestPorts.Replicas(2);
+    private readonly PeerAddress[] _replicas = PeerPorts.Replicas(2);
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -3,7 +3,7 @@ using Akka.TestKit.Xunit2;
 
 namespace HotStuff.Network.Tests;
 
-public sealed class CallerRunsExecutorTests : TestKit
+public sealed class CallerRunsExecutorTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly List<string> _done = [];
     private int _here;

@@ -11,7 +11,7 @@ public sealed class ObserverNodeGateTests : IAsyncLifetime
 {
     private static readonly ObserverNodes Observers = new([new ReplicaId(1), new ReplicaId(2)], 2);
 
-    private readonly PeerAddress[] _nodes = TestPorts.Replicas(2);
+    private readonly PeerAddress[] _nodes = PeerPorts.Replicas(2);
     private readonly Channel<InboundFrame> _received = Channel.CreateUnbounded<InboundFrame>();
     private ActorSystem _validator = null!;
 

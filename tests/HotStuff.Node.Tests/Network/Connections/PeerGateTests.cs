@@ -16,7 +16,7 @@ public sealed class PeerGateOnDotNettyTests() : PeerGateTests("dotnetty");
 /// <summary>A system on loopback, its one peer, and attackers with raw sockets.</summary>
 public abstract class PeerGateTests(string transport) : IAsyncLifetime
 {
-    private readonly PeerAddress[] _replicas = TestPorts.Replicas(3);
+    private readonly PeerAddress[] _replicas = PeerPorts.Replicas(3);
     private readonly Channel<InboundFrame> _received = Channel.CreateUnbounded<InboundFrame>();
     private readonly List<ActorSystem> _systems = [];
     private ActorSystem _victim = null!;
@@ -25,7 +25,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
 
     private PeerAddress Peer => _replicas[1];
 
-    private PeerAddress Stranger => _replicas[2] with { Port = TestPorts.Next() };
+    private PeerAddress Stranger => _replicas[2] with { Port = PeerPorts.Next() };
 
     public Task InitializeAsync()
     {
@@ -234,7 +234,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     [Fact]
     public async Task Silent_connections_are_closed_and_associated_ones_get_heartbeats()
     {
-        var port = TestPorts.Next();
+        var port = PeerPorts.Next();
         var quick = Start(Victim with { Port = port }, _received.Writer, """
             akka.remote.handshake-timeout = 300 ms
             akka.remote.transport-failure-detector { heartbeat-interval = 50 ms, acceptable-heartbeat-pause = 500 ms }

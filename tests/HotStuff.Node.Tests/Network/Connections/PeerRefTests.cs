@@ -8,7 +8,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Network.Tests;
 
-public sealed class PeerRefTests : TestKit
+public sealed class PeerRefTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
 

@@ -157,7 +157,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     public async Task A_peer_that_is_missing_is_an_invalid_association()
     {
         var one = await _transports.StartAsync();
-        var nowhere = one.Address.WithPort(TestPorts.Next());
+        var nowhere = one.Address.WithPort(PeerPorts.Next());
         var refused = await Assert.ThrowsAsync<InvalidAssociationException>(() => one.Transport.Associate(nowhere));
         Assert.StartsWith($"127.0.0.1:{nowhere.Port} cannot be reached: ", refused.Message);
         await Assert.ThrowsAsync<InvalidAssociationException>(() => one.Transport.Associate(one.Address.WithHost("no.such.host.invalid")));

@@ -10,8 +10,8 @@ public sealed class OpsGateTests : IAsyncLifetime
     // Serializers of Akka: 5 membership, 6 selections, 9 publish-subscribe, 16 its small messages, 22 system messages.
     private const string Daemon = "/system/cluster/core/daemon";
 
-    private readonly PeerAddress _member = new(new ReplicaId(0), "127.0.0.1", TestPorts.Next());
-    private readonly PeerAddress _stranger = new(new ReplicaId(1), "127.0.0.1", TestPorts.Next());
+    private readonly PeerAddress _member = new(new ReplicaId(0), "127.0.0.1", PeerPorts.Next());
+    private readonly PeerAddress _stranger = new(new ReplicaId(1), "127.0.0.1", PeerPorts.Next());
     private OpsSystem _ops = null!;
 
     public static TheoryData<string, TransportRefusal> Strikes => new()

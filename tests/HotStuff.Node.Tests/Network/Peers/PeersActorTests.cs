@@ -8,7 +8,7 @@ using HotStuff.Storage;
 namespace HotStuff.Network.Tests;
 
 /// <summary>Replica 0 and its three peers, played by probes, in virtual time.</summary>
-public sealed class PeersActorTests : TestKit
+public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly LinkCounters _counters = new();
     private readonly MemoryStore _evidence = new(Samples.Chain);

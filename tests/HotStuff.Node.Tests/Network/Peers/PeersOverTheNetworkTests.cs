@@ -11,7 +11,7 @@ namespace HotStuff.Network.Tests;
 public sealed class PeersOverTheNetworkTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
-    private readonly PeerAddress[] _replicas = TestPorts.Replicas(2);
+    private readonly PeerAddress[] _replicas = PeerPorts.Replicas(2);
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -5,7 +5,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Network.Tests;
 
-public sealed class ConsensusMailboxTests : TestKit
+public sealed class ConsensusMailboxTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly ConsensusMailbox.Queue _queue;
 

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network.Tests;
 
 /// <summary>Free loopback ports below the ephemeral range, different for each call.</summary>
-internal static class TestPorts
+internal static class PeerPorts
 {
     // The ports of FreePorts lie above.
     private const int First = 10_000;
