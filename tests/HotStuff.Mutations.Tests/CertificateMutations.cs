@@ -150,5 +150,6 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
 
     [Theory]
     [MemberData(nameof(UnsafeNames))]
+    [Trait("Run", "long")]
     public void The_model_rejects_a_step_of_each_unsafe_mutant(string mutant) => Refuse(mutant);
 }

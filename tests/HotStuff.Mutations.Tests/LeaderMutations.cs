@@ -99,5 +99,6 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
 
     [Theory]
     [MemberData(nameof(UnsafeNames))]
+    [Trait("Run", "long")]
     public void The_model_rejects_a_step_of_each_unsafe_mutant(string mutant) => Refuse(mutant);
 }

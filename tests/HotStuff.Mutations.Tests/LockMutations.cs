@@ -151,5 +151,6 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
 
     [Theory]
     [MemberData(nameof(UnsafeNames))]
+    [Trait("Run", "long")]
     public void The_model_rejects_a_step_of_each_unsafe_mutant(string mutant) => Refuse(mutant);
 }

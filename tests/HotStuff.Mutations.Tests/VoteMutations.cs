@@ -152,5 +152,6 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
 
     [Theory]
     [MemberData(nameof(UnsafeNames))]
+    [Trait("Run", "long")]
     public void The_model_rejects_a_step_of_each_unsafe_mutant(string mutant) => Refuse(mutant);
 }

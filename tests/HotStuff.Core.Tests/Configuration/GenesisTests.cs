@@ -321,7 +321,7 @@ public sealed class GenesisTests : IDisposable
                 if (Record.Exception(() => GenesisFile.Decode("f", damaged)) is { } e)
                     Assert.DoesNotContain('\n', Assert.IsType<ConfigurationProblemException>(e).Message);
             },
-            iter: 300,
+            iter: TestDepth.Of(300),
             threads: 1);
     }
 

@@ -63,6 +63,7 @@ public class ViewChangeTests
 
     [Theory]
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
+    [Trait("Run", "long")]
     public void A_straggler_a_thousand_blocks_behind_catches_up(string protocol, string leaders)
     {
         var cluster = DefaultCluster(4, protocol, leaders);

@@ -7,6 +7,7 @@ namespace HotStuff.Simulation.Tests;
 public class CatchUpTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public void Simulations_fetch_blocks_ranges_and_snapshots_in_chunks_from_honest_and_lying_peers()
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);

@@ -33,7 +33,7 @@ public class ReplayTests
 
                 cluster.Run(TimeSpan.FromSeconds(1));
             },
-            iter: 200);
+            iter: TestDepth.Of(200));
 
     private static List<ConsensusMessage> Record()
     {

@@ -122,7 +122,7 @@ public sealed class SalvageTests
     [MemberData(nameof(Clusters))]
     public void A_command_concurrent_with_an_unnecessary_salvage_is_executed(string protocol, int replicas)
     {
-        for (var seed = 0; seed < 40; seed++)
+        for (var seed = 0; seed < TestDepth.Of(40); seed++)
         {
             var dice = new Random(seed);
             var cluster = Start(protocol, replicas);

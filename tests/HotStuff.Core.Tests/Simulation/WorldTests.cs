@@ -12,7 +12,7 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData("hotstuff2", 2, 100)]
     [InlineData("basic", 3, 100)]
     public void Whatever_goes_wrong_small_committees_are_safe_and_live_once_the_network_is_calm(string protocol, int replicas, int seeds) =>
-        AssertHolds(protocol, replicas, 1, seeds);
+        AssertHolds(protocol, replicas, 1, TestDepth.Of(seeds));
 
     /// <summary>With four replicas, the next test runs the first 100 seeds.</summary>
     [Theory]
@@ -29,8 +29,9 @@ public class WorldTests(ITestOutputHelper output)
     public void Whatever_goes_wrong_the_cluster_is_safe_and_live_once_the_network_is_calm(string protocol, int replicas, int first, int last) =>
         AssertHolds(protocol, replicas, first, last);
 
-    [VariantTheory]
+    [Theory]
     [MemberData(nameof(Protocols))]
+    [Trait("Run", "long")]
     public void Every_kind_of_fault_occurs_in_a_range_of_seeds_and_breaks_nothing(string protocol)
     {
         var counters = AssertHolds(protocol, 4, 1, 100);

@@ -28,7 +28,7 @@ public sealed class ExactlyOnceTests
                 Assert.Equal(model.Runs, machine.Applied.Count);
                 Assert.Equal(model.Runs, table.Counters.CommandsExecuted);
             },
-            iter: 2_000);
+            iter: TestDepth.Of(2_000));
 
     [Fact]
     public void A_client_that_always_leaves_gaps_runs_each_command_once_however_far_it_goes() =>
@@ -48,7 +48,7 @@ public sealed class ExactlyOnceTests
                         low++;
                 }
             },
-            iter: 200);
+            iter: TestDepth.Of(200));
 
     [Theory]
     [InlineData(true)]
@@ -95,7 +95,7 @@ public sealed class ExactlyOnceTests
                     Assert.Equal(first.Execute(block).SelectMany(Make.Hex), second.Execute(block).SelectMany(Make.Hex));
                 Assert.Equal(first.Digest(), second.Digest());
             },
-            iter: 500);
+            iter: TestDepth.Of(500));
 
     private static IEnumerable<CommandSegment> Place(Formats formats, (int Client, int Back, int Count, byte Size)[] drawn)
     {

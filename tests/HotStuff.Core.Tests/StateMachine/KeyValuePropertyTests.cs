@@ -49,7 +49,7 @@ public sealed class KeyValuePropertyTests
                 Assert.Equal(store.Digest(), copy.Digest());
                 Assert.Equal(store.Count, copy.Count);
             },
-            iter: 2_000);
+            iter: TestDepth.Of(2_000));
 
     [Fact]
     public void The_store_holds_what_a_sorted_dictionary_would() =>
@@ -67,7 +67,7 @@ public sealed class KeyValuePropertyTests
                 var all = KeyValueResult.TryRead(Apply(store, KeyValueCommand.Scan([], [], 1_000)))!.Entries;
                 Assert.Equal(model.Select(pair => (pair.Key, pair.Value)), all.Select(entry => (Text(entry.Key), Text(entry.Value))));
             },
-            iter: 2_000);
+            iter: TestDepth.Of(2_000));
 
     [Fact]
     public void Digests_are_equal_exactly_when_the_entries_are() =>
@@ -89,7 +89,7 @@ public sealed class KeyValuePropertyTests
                     Apply(one, KeyValueCommand.Delete(entry.Key.Span));
                 Assert.Equal(new KeyValueStore().Digest(), one.Digest());
             },
-            iter: 3_000);
+            iter: TestDepth.Of(3_000));
 
     [Fact]
     public void A_damaged_snapshot_is_refused_and_changes_nothing()
@@ -118,7 +118,7 @@ public sealed class KeyValuePropertyTests
     public void Any_bytes_are_read_as_a_result_or_refused() =>
         Gen.Select(Gen.Byte[0, 9], Gen.Byte[0, 4].Array[0, 12]).Sample(
             (status, rest) => KeyValueResult.TryRead((byte[])[status, .. rest]) is not { } result || result.Status == (KeyValueStatus)status,
-            iter: 20_000);
+            iter: TestDepth.Of(20_000));
 
     [Fact]
     public void Malformed_results_are_refused()

@@ -176,7 +176,7 @@ public sealed class ReplicatedStateTests
 
                 Assert.NotNull(last);
             },
-            iter: 200);
+            iter: TestDepth.Of(200));
 
     [Theory]
     [InlineData(true)]
@@ -210,7 +210,7 @@ public sealed class ReplicatedStateTests
                 // state.
                 Assert.False(accepted && grow != 0 && value == good[position]);
             },
-            iter: 5_000);
+            iter: TestDepth.Of(5_000));
     }
 
     [Theory]

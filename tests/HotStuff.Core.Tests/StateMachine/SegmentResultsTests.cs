@@ -53,7 +53,7 @@ public sealed class SegmentResultsTests
     [Fact]
     public void Any_bytes_are_refused_or_enumerated_completely() =>
         Gen.Select(Gen.Int[-1, 12], Gen.Byte[0, 6].Array[0, 24]).Sample(
-            (count, bytes) => Read(count, bytes) is not { } results || Make.List(results).Count == count, iter: 20_000);
+            (count, bytes) => Read(count, bytes) is not { } results || Make.List(results).Count == count, iter: TestDepth.Of(20_000));
 
     [Fact]
     public void The_signed_digest_depends_on_every_part()

@@ -30,7 +30,7 @@ public sealed class SegmentedBufferTests
 
                 Assert.True(expected.WrittenSpan.SequenceEqual(buffer.Written.ToArray()));
             },
-            iter: 30);
+            iter: TestDepth.Of(30));
 
     [Fact]
     public void Large_content_spans_many_segments_and_is_never_copied()

@@ -42,7 +42,7 @@ public sealed class StateSnapshotTests
 
                 Assert.Equal(whole, written.WrittenSpan.ToArray());
             },
-            iter: 5_000);
+            iter: TestDepth.Of(5_000));
 
     [Fact]
     public void Thousands_of_keys_in_any_order_are_kept_in_order()

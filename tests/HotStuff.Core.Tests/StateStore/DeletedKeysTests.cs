@@ -40,6 +40,7 @@ public sealed class DeletedKeysTests : IDisposable
     [InlineData("overlay")]
     [InlineData("frozen overlay")]
     [InlineData("database")]
+    [Trait("Run", "long")]
     public void The_first_key_of_a_queue_is_found_in_few_steps(string tombstones)
     {
         FillAndDelete(tombstones);

@@ -15,7 +15,7 @@ public sealed class StoredStateTests : IDisposable
     [InlineData(false)]
     public void A_replica_that_dies_at_any_write_loses_power_or_changes_its_store_keeps_results_and_checkpoints(bool isPaged)
     {
-        for (var seed = 0; seed < 4; seed++)
+        for (var seed = 0; seed < TestDepth.Of(4); seed++)
             Simulate(seed, new MemoryDisk(), isPaged, blocks: 150);
     }
 

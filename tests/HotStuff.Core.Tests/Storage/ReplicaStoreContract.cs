@@ -59,7 +59,7 @@ public abstract partial class ReplicaStoreContract : IDisposable
             Store.Persist(record);
             Assert.Equal(record, Store.LoadRecord());
         },
-        iter: 50,
+        iter: TestDepth.Of(50),
         threads: 1);
 
     [Fact]

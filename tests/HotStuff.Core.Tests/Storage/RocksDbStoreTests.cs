@@ -214,7 +214,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
-    public void A_crash_that_truncates_the_log_leaves_an_earlier_consistent_state() => LoseEndsOfLog(crashes: 4);
+    public void A_crash_that_truncates_the_log_leaves_an_earlier_consistent_state() => LoseEndsOfLog(crashes: TestDepth.Of(4));
 
     [Fact]
     [Trait("Run", "long")]

@@ -21,7 +21,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     private string Log => Path.GetFileName(LogFile());
 
     [Fact]
-    public void Everything_that_was_synced_is_there_though_the_end_of_the_log_is_missing_or_damaged() => DamageEndsOfLog(times: 4);
+    public void Everything_that_was_synced_is_there_though_the_end_of_the_log_is_missing_or_damaged() => DamageEndsOfLog(times: TestDepth.Of(4));
 
     [Fact]
     [Trait("Run", "long")]

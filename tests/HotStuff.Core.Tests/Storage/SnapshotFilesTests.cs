@@ -176,7 +176,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
                 Assert.All(opened.All, one => Assert.True(one.Certificate is null || one.Certificate == CertificateOf(manifests[1])));
                 Assert.Single(opened.All);
             },
-            iter: 60);
+            iter: TestDepth.Of(60));
 
     [Fact]
     public void Whatever_happens_to_the_files_of_a_fetch_it_resumes_and_ends_with_the_right_bytes() =>
@@ -205,7 +205,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
                 Assert.Equal(contents, opened.ReadAll(manifest.Digest));
                 Assert.Equal(2, Directory.GetFiles(directory).Length);
             },
-            iter: 60);
+            iter: TestDepth.Of(60));
 
     [Fact]
     public void A_piece_that_was_damaged_while_the_store_was_open_is_not_handed_out()

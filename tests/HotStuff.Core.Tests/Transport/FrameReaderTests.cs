@@ -25,7 +25,7 @@ public sealed class FrameReaderTests
                 Assert.Equal(frames.Count, read.Count);
                 Assert.All(frames.Zip(read), pair => Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second)));
             },
-            iter: 100);
+            iter: TestDepth.Of(100));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class FrameReaderTests
     {
         Gen.Byte.Array[0, 2_000].Sample(
             bytes => Assert.All(Read(new FrameReader(PrefixUpTo(64)), bytes, 7).Frames, frame =>
-                Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
+                Assert.InRange(frame.Length, 1, 64)), iter: TestDepth.Of(2_000));
     }
 
     [Fact]

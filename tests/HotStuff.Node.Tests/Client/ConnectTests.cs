@@ -16,6 +16,7 @@ public sealed class UnsignedConnectTests() : ConnectTests(isSigned: false);
 public abstract class ConnectTests(bool isSigned)
 {
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_status_request_waits_its_whole_time_for_a_first_handshake()
     {
         var (genesis, _) = KeyGenerator.Create("silent", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);

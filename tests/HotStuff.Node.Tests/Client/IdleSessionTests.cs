@@ -118,6 +118,7 @@ public sealed class IdleSessionTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_command_after_a_pause_times_out_when_too_few_replicas_answer()
     {
         await using var cluster = await StartAsync();

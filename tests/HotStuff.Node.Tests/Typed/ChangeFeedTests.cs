@@ -84,6 +84,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void One_block_of_commands_does_not_displace_its_own_changes()
     {
         IStateMachine machine = new OneTable<int, int>(rows => new string('a', (rows[1] = 1) * 1_000_000));

@@ -19,6 +19,7 @@ public sealed class ExhaustedMemoryTests
     };
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_query_or_change_filter_fails_only_for_its_caller_on_every_read_path_and_at_replay()
     {
         await using var cluster = await TestCluster.CreateAsync<Lists>(Options with { Authorities = ["alpha"] });

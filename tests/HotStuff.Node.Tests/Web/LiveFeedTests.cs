@@ -31,6 +31,7 @@ public sealed class LiveFeedTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Blocks_are_sent_only_when_they_have_changed()
     {
         await using var server = await ServerUnderTest.StartAsync();
@@ -49,6 +50,7 @@ public sealed class LiveFeedTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Watchers_are_limited_and_one_that_leaves_frees_its_slot()
     {
         await using var server = await ServerUnderTest.StartAsync();

@@ -8,7 +8,7 @@ public sealed class LinkTests
 
     // Released files keep the paths of their release, and this file has broken references on purpose.
     private static readonly string[] Excluded =
-        ["/bin", "/obj", "/node_modules", "/TestResults", "Released.Tests/Data", "Released.Tests/Lists", "/LinkTests.cs"];
+        ["/bin", "/obj", "/node_modules", "/TestResults", "Released/Data", "Released/Lists", "/LinkTests.cs"];
 
     private static readonly string[] TextExtensions =
     [

@@ -66,7 +66,7 @@ public sealed class Ed25519QuorumSchemeTests
                     break;
             }
         },
-        iter: 20);
+        iter: TestDepth.Of(20));
 
     [Fact]
     public void A_share_of_a_stranger_or_of_another_signer_is_bad()
@@ -131,7 +131,7 @@ public sealed class Ed25519QuorumSchemeTests
 
     [Fact]
     public void Random_signatures_under_a_good_bitmap_are_refused() => Gen.Byte.Array[3 * 64].Sample(
-        bytes => Assert.False(Scheme.VerifyCombined(Statement, new Signature((byte[])[0b0111, .. bytes]))), iter: 200);
+        bytes => Assert.False(Scheme.VerifyCombined(Statement, new Signature((byte[])[0b0111, .. bytes]))), iter: TestDepth.Of(200));
 
     [Fact]
     public void Known_shares_are_not_verified_again()

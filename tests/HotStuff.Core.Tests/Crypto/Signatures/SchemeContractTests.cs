@@ -132,7 +132,7 @@ public sealed class SchemeContractTests
                 scheme.VerifyShare(group.Statement, garbage);
                 Assert.IsType<CombineResult.BadShares>(scheme.Combine(group.Statement, [garbage, .. group.Shares(Enumerable.Range(1, group.Quorum - 1))]));
             },
-            iter: 20);
+            iter: TestDepth.Of(20));
 
     [Theory]
     [MemberData(nameof(Names))]

@@ -53,7 +53,7 @@ public sealed class Ed25519VerifierTests
             using var key = Import(secret);
             Assert.True(Agreed(kernel, PublicKeyOf(key), message, SignatureAlgorithm.Ed25519.Sign(key, message)));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
     public void A_flipped_bit_anywhere_is_judged_as_libsodium_judges_it(Kernel kernel)
@@ -68,7 +68,7 @@ public sealed class Ed25519VerifierTests
                 changed[bit / 8] ^= (byte)(1 << (bit % 8));
                 Assert.False(Agreed(kernel, changed[keyStart..], changed[64..keyStart], changed[..64]));
             },
-            iter: 300);
+            iter: TestDepth.Of(300));
     }
 
     [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
@@ -78,7 +78,7 @@ public sealed class Ed25519VerifierTests
             using var key = Import(new byte[32]);
             Assert.False(Agreed(kernel, PublicKeyOf(key), Message, signature));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Theory, On(Kernel.Portable), On(Kernel.Avx2), On(Kernel.Avx512)]
     public void S_plus_a_multiple_of_L_is_rejected(Kernel kernel)
@@ -171,7 +171,7 @@ public sealed class Ed25519VerifierTests
             if (EdwardsPoint.TryRead(encoding, out var point) && !Number(point.X).IsZero)
                 Assert.Equal(encoding, Encode(point));
         },
-        iter: 200);
+        iter: TestDepth.Of(200));
 
     [Fact]
     public void Exactly_the_eight_points_of_small_order_are_found_to_be_so()

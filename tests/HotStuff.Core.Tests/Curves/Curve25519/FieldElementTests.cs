@@ -19,7 +19,7 @@ public sealed class FieldElementTests
             Assert.Equal(Number(a) * Number(b) % P, Number(product));
             AssertReduced(product);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void Squares_match_integer_arithmetic_and_are_reduced() => Elements(Largest).Sample(
@@ -29,7 +29,7 @@ public sealed class FieldElementTests
             Assert.Equal(Number(a) * Number(a) % P, Number(square));
             AssertReduced(square);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void The_largest_limbs_do_not_overflow()
@@ -68,7 +68,7 @@ public sealed class FieldElementTests
             Assert.Equal(!Number(a).IsEven, FieldElement.IsOdd(a));
             Assert.Equal(Number(a).IsZero, FieldElement.IsZero(a));
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void Numbers_around_multiples_of_p_are_brought_below_it()
@@ -98,7 +98,7 @@ public sealed class FieldElementTests
             Assert.Equal(number % P, Number(element));
             Assert.Equal(number < P, FieldElement.IsCanonical(element));
         },
-        iter: 2000);
+        iter: TestDepth.Of(2000));
 
     [Fact]
     public void An_inverse_times_its_number_is_1_and_that_of_0_is_0() => Elements(Largest).Sample(
@@ -108,7 +108,7 @@ public sealed class FieldElementTests
             Assert.Equal(Number(a).IsZero ? 0 : 1, Number(a) * Number(inverse) % P);
             AssertReduced(inverse);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void Batch_inversion_inverts_each_element() => Elements(Reduced).Where(a => !Number(a).IsZero).Array[0, 9].Sample(
@@ -118,7 +118,7 @@ public sealed class FieldElementTests
             EdwardsPoint.InvertZ([.. numbers.Select(z => new EdwardsPoint { Z = z })], inverses);
             Assert.All(numbers.Zip(inverses), pair => Assert.Equal(1, Number(pair.First) * Number(pair.Second) % P));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Fact]
     public void Square_roots_of_ratios_agree_with_the_Euler_criterion() => Gen.Select(Elements(Reduced), Elements(Reduced).Where(v => !Number(v).IsZero)).Sample(
@@ -130,7 +130,7 @@ public sealed class FieldElementTests
             if (isSquare)
                 Assert.Equal(ratio, Number(root) * Number(root) % P);
         },
-        iter: 200);
+        iter: TestDepth.Of(200));
 
     [Fact]
     public void Constants_match_their_definitions()

@@ -19,7 +19,7 @@ public sealed class FieldLanesTests
                 Assert.Equal(NumberAt(FromLimbs(a), lane) * NumberAt(FromLimbs(b), lane) % P, NumberAt(product, lane));
             AssertReduced(product);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Theory, On(Kernel.Avx2), On(Kernel.Avx512)]
     public void The_largest_limbs_of_either_sign_do_not_overflow(Kernel kernel)
@@ -60,7 +60,7 @@ public sealed class FieldLanesTests
                 Assert.Equal(NumberAt(a, lane), NumberAt(carried, lane));
             AssertReduced(carried);
         },
-        iter: 2000);
+        iter: TestDepth.Of(2000));
 
     /// <summary>Multiplies with AVX2, and asserts that the AVX-512 kernel, if selected, gives the same limbs.</summary>
     private static FieldLanes Mul(Kernel kernel, FieldLanes a, FieldLanes b)

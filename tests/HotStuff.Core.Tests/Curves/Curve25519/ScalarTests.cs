@@ -10,16 +10,16 @@ public sealed class ScalarTests
 
     [Fact]
     public void Sixty_four_bytes_are_reduced_as_in_integer_arithmetic() => Gen.Byte.Array[Scalar.WideSize].Sample(
-        bytes => AssertReduced(OfBytes(bytes)), iter: 5000);
+        bytes => AssertReduced(OfBytes(bytes)), iter: TestDepth.Of(5000));
 
     [Fact]
     public void Multiples_of_L_and_what_is_next_to_them_are_reduced() => Gen.Select(
         Gen.OneOf(Gen.Int[0, 300].Select(i => (BigInteger)i), Gen.Byte.Array[32].Select(bytes => OfBytes(bytes)), Gen.Int[0, 259].Select(bit => BigInteger.Pow(2, bit))),
-        Gen.Int[-3, 3]).Sample((factor, offset) => AssertReduced(BigInteger.Clamp((factor * L) + offset, 0, Wide - 1)), iter: 2000);
+        Gen.Int[-3, 3]).Sample((factor, offset) => AssertReduced(BigInteger.Clamp((factor * L) + offset, 0, Wide - 1)), iter: TestDepth.Of(2000));
 
     [Fact]
     public void Numbers_with_long_runs_of_ones_are_reduced() => Gen.Select(Gen.Int[0, 512], Gen.Int[0, 512]).Sample(
-        (high, low) => AssertReduced(BigInteger.Abs(BigInteger.Pow(2, high) - BigInteger.Pow(2, low)) % Wide), iter: 2000);
+        (high, low) => AssertReduced(BigInteger.Abs(BigInteger.Pow(2, high) - BigInteger.Pow(2, low)) % Wide), iter: TestDepth.Of(2000));
 
     [Fact]
     public void The_largest_number_of_all_is_reduced() => AssertReduced(Wide - 1);

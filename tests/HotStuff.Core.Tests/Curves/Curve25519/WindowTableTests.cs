@@ -25,7 +25,7 @@ public sealed class WindowTableTests
             var (spaced, dense) = (new WindowTable(Multiply(77, EdwardsPoint.Base), 4, 2), new WindowTable(EdwardsPoint.Base, 4, 1));
             Assert.Equal(Sum(Kernel.Portable, (spaced, a), (dense, b)), Sum(kernel, (spaced, a), (dense, b)));
         },
-        iter: 10);
+        iter: TestDepth.Of(10));
 
     [Fact]
     public void The_base_point_has_order_L_and_an_even_x()

@@ -28,6 +28,7 @@ public sealed class HostileMemberTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task The_key_of_an_abandoned_draft_does_not_keep_the_real_replica_out()
     {
         await using var nodes = new TestNodes(4, DraftingChain.Limits);

@@ -44,6 +44,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_restarted_node_replays_its_store_and_continues()
     {
         await using var nodes = new TestNodes(1);

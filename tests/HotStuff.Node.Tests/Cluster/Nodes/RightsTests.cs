@@ -128,6 +128,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task While_the_chain_is_halted_a_client_waits_for_its_grant_no_longer_than_its_timeout()
     {
         await using var nodes = new TestNodes(4, Limits);

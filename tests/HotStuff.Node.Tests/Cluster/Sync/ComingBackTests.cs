@@ -59,6 +59,7 @@ public sealed class ComingBackTests : ClusterScenarios
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_replica_that_was_away_until_others_had_forgotten_the_blocks_comes_back_by_snapshot()
     {
         RunTo(height: 20, Cluster.Replicas);

@@ -59,7 +59,7 @@ public sealed class AkkaFrameTests
                 Assert.InRange(Allocated(damaged.AsMemory(0, Math.Min(damaged.Length, 200 + cut))), 0, 4_000);
                 Assert.InRange(Allocated(patch), 0, 4_000);
             },
-            iter: 50_000,
+            iter: TestDepth.Of(50_000),
             threads: 1);
     }
 

@@ -94,7 +94,7 @@ public sealed class WireTests
         Gen.Select(Gen.OneOf([.. Manifests.All.Append("X9").Select(Gen.Const)]), Gen.Byte.Array[0, 300])
             .Sample(
                 (manifest, bytes) => Samples.Decoder.TryDecode(new InboundFrame(manifest, bytes), out var message, out _) == (message is not null),
-                iter: 20_000);
+                iter: TestDepth.Of(20_000));
 
     [Fact]
     public void Mutated_frames_are_refused_or_read_and_never_throw() =>
@@ -106,7 +106,7 @@ public sealed class WireTests
                     bytes[positions[i] % bytes.Length] = values[i];
                 return Samples.Decoder.TryDecode(new InboundFrame(frame.Manifest, bytes), out var message, out _) == (message is not null);
             },
-            iter: 20_000);
+            iter: TestDepth.Of(20_000));
 
     [Fact]
     public void Truncated_frames_never_throw_and_never_pass_for_the_whole() => Assert.All(Samples.Frames, frame =>

@@ -26,7 +26,7 @@ public sealed class DecodingTests
 
     [Fact]
     public void Readers_never_throw_and_accepted_bytes_round_trip() => Gen.OneOf(
-        Mutated, Gen.Byte.Array[0, 200], Gen.Byte.Array[96]).Sample(bytes => DecodingTarget.Read(bytes) <= 1, iter: 2000);
+        Mutated, Gen.Byte.Array[0, 200], Gen.Byte.Array[96]).Sample(bytes => DecodingTarget.Read(bytes) <= 1, iter: TestDepth.Of(2000));
 
     private static byte[] Changed(byte[] bytes, int at, byte value) => [.. bytes[..at], value, .. bytes[(at + 1)..]];
 }

@@ -116,7 +116,7 @@ public sealed class EncodingTests
                 Point<Fp2>.Neg(q, out q);
             }
         },
-        iter: 20);
+        iter: TestDepth.Of(20));
 
     [Fact]
     public void Reading_arbitrary_bytes_never_throws_and_accepted_points_round_trip() => Gen.OneOf(Random, Mutated).Sample(
@@ -147,7 +147,7 @@ public sealed class EncodingTests
                 Assert.Equal(bytes, written);
             }
         },
-        iter: 3000);
+        iter: TestDepth.Of(3000));
 
     private static Gen<byte[]> Random => Gen.Int[0, 4].SelectMany(kind => Gen.Byte.Array[kind switch { 0 => 48, 1 => 96, 2 => 192, 3 => 47, _ => 100 }])
         .Select(Gen.Int[0, 7], (bytes, flags) => With(bytes, 0, bits => (bits & 0x1f) | (flags << 5)));

@@ -140,7 +140,7 @@ public sealed class GroupTests
             var expected = (small + (2 * (BigInteger)large) + (3 * scalar)) % Numbers.R;
             return Point<Fp>.Equal(sum, Multiple(P1, (expected + Numbers.R) % Numbers.R));
         },
-        iter: 30);
+        iter: TestDepth.Of(30));
 
     [Fact]
     public void Recoded_digits_sum_to_the_original_number() => Gen.ULong.Array[4].Select(Gen.Bool).Sample(

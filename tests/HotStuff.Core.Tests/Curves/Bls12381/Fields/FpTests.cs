@@ -26,7 +26,7 @@ public sealed class FpTests
             Fp.Mul(ToFp(pair.A), ToFp(pair.B), out var product);
             return Number(product) == pair.A * pair.B % P;
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void Squares_match_integer_arithmetic() => BelowP.Sample(
@@ -35,7 +35,7 @@ public sealed class FpTests
             Fp.Sqr(ToFp(a), out var square);
             return Number(square) == a * a % P;
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void Sums_and_differences_match_integer_arithmetic() => Pairs.Sample(
@@ -103,7 +103,7 @@ public sealed class FpTests
             Fp.Invert(ToFp(a), out var inverse);
             return Number(inverse) * a % P == 1;
         },
-        iter: 200);
+        iter: TestDepth.Of(200));
 
     [Fact]
     public void The_fast_inverse_for_public_numbers_is_correct() => BelowP.Where(a => !a.IsZero).Sample(
@@ -112,7 +112,7 @@ public sealed class FpTests
             Fp.InvertPublic(Repeated(ToFp(a), 3), out var inverse);
             return Number(inverse) * a * 3 % P == 1;
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
     public void The_inverse_of_zero_is_zero()
@@ -136,7 +136,7 @@ public sealed class FpTests
             if (isSquare)
                 Assert.Equal(a, Number(root) * Number(root) % P);
         },
-        iter: 200);
+        iter: TestDepth.Of(200));
 
     [Fact]
     public void Zero_and_equality_do_not_depend_on_the_representation() => BelowP.Sample(

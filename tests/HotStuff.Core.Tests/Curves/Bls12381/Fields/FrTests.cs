@@ -31,10 +31,10 @@ public sealed class FrTests
             Assert.Equal(pair.A == pair.B, a.Equals(b));
             Assert.Equal(pair.A.IsZero, a.IsZero);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [Fact]
-    public void An_inverse_times_its_number_is_1() => BelowR.Where(a => !a.IsZero).Sample(a => Number(ToFr(a).Invert()) * a % R == 1, iter: 200);
+    public void An_inverse_times_its_number_is_1() => BelowR.Where(a => !a.IsZero).Sample(a => Number(ToFr(a).Invert()) * a % R == 1, iter: TestDepth.Of(200));
 
     [Fact]
     public void Sixty_four_bytes_are_reduced_modulo_r() => Gen.OneOf(Gen.Byte.Array[64], Gen.Const(Enumerable.Repeat((byte)0xff, 64).ToArray())).Sample(

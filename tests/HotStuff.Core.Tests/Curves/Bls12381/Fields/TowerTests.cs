@@ -37,7 +37,7 @@ public sealed class TowerTests
             Fp2.TimesXi(square, out var other);
             Assert.Equal(Fp2.IsZero(a), Fp2.TrySqrt(other, out _));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Fact]
     public void Square_roots_of_numbers_of_the_base_field_exist_in_Fp2() => BelowP.Sample(
@@ -47,7 +47,7 @@ public sealed class TowerTests
             Fp2.Sqr(root, out var square);
             return Fp2.Equal(square, ToFp2(a, 0));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Fact]
     public void Signs_in_Fp2_follow_the_encoding()
@@ -66,7 +66,7 @@ public sealed class TowerTests
             Fp12.Sqr(a, out var square);
             return Fp12.Equal(product, PlainProduct(a, b)) && Fp12.Equal(square, PlainProduct(a, a));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Fact]
     public void Sparse_line_multiplication_matches_full_multiplication() => Gen.Select(Fp12s, Fp2s, Fp2s).Sample(
@@ -76,7 +76,7 @@ public sealed class TowerTests
             Fp12.MulByLine(a, b0, b1, out var product);
             return Fp12.Equal(product, PlainProduct(a, line));
         },
-        iter: 100);
+        iter: TestDepth.Of(100));
 
     [Fact]
     public void Inverses_in_Fp12_are_inverse() => Fp12s.Where(a => !Fp12.Equal(a, default)).Sample(
@@ -86,7 +86,7 @@ public sealed class TowerTests
             Fp12.Mul(a, inverse, out var product);
             return Fp12.IsOne(product);
         },
-        iter: 30);
+        iter: TestDepth.Of(30));
 
     [Fact]
     public void Frobenius_is_the_power_of_p() => Fp12s.Sample(
@@ -129,7 +129,7 @@ public sealed class TowerTests
             Assert.True(Fp12.Equal(first, square));
             Assert.True(Fp12.Equal(second, fourth));
         },
-        iter: 20);
+        iter: TestDepth.Of(20));
 
     [Fact]
     public void Decompression_works_for_the_element_one()

@@ -31,7 +31,7 @@ public sealed class FpLanesTests
     [LanesFact]
     public void Products_of_sums_match_integer_arithmetic_and_are_reduced() => Gen.Select(Limbs(2), Limbs(2)).Sample(
         (a, b) => AssertProduct(ToLanes(a), ToLanes(b)),
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [LanesFact]
     public void The_largest_limbs_of_either_sign_do_not_overflow()
@@ -56,7 +56,7 @@ public sealed class FpLanesTests
             AssertReduced(a, b, default);
             AssertReduced(a, default, b);
         },
-        iter: 5000);
+        iter: TestDepth.Of(5000));
 
     [LanesFact]
     public void Only_the_lanes_of_a_mask_are_subtracted()

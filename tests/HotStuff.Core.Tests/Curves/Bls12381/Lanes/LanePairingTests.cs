@@ -12,7 +12,7 @@ public sealed class LanePairingTests
             // Zero times a point of G1 is infinity; there are no lines for infinity in G2.
             AssertSame(Multiply(factors[0]), Prepare(factors[1]), Multiply(factors[2]), Prepare(factors[3]));
         },
-        iter: 500);
+        iter: TestDepth.Of(500));
 
     [LanesFact]
     public void Infinity_and_points_that_cancel_pair_to_1()

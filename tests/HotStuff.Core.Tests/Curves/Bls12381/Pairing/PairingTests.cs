@@ -52,7 +52,7 @@ public sealed class PairingTests
             Fp12.Mul(value, Pair(y, y), out var product);
             Assert.True(Fp12.Equal(product, Pair(x + y, y)));
         },
-        iter: 10);
+        iter: TestDepth.Of(10));
 
     [Fact]
     public void The_pairing_of_the_generators_is_of_order_r()

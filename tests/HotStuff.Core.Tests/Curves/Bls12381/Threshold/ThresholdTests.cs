@@ -117,7 +117,7 @@ public sealed class ThresholdTests
                     Assert.Equal(Enumerable.Range(1, 9).Where(i => (mask >> (i - 1) & 1) == 1), bad);
                 }
             },
-            iter: 12);
+            iter: TestDepth.Of(12));
     }
 
     [Fact]
