@@ -143,6 +143,7 @@ internal sealed class BenchCommand : HostCommand
     {
         var spec = Read(arguments);
         CommonOptions.RequireWritable(arguments, Files);
+        Precompilation.NoteIfMissing();
 
         var (report, load) = await new BenchRun(spec, Terminal.Line, ProgressDisplay.ShowAsync).RunAsync(cancellationToken);
         ReportTable.Write(report);

@@ -76,6 +76,7 @@ internal sealed class ExperimentCommand : HostCommand
         var pages = arguments.GetValue(_markdown) ?? [];
         foreach (var page in pages)
             CommonOptions.RequireWritable(_markdown, page);
+        Precompilation.NoteIfMissing();
         var experiment = new ExperimentRun(definition, directory, combination =>
             new BenchRun(specs[combination.Name], log: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken));
         if (await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed)

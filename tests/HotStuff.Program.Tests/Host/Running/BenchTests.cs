@@ -1,3 +1,4 @@
+using System.Reflection.PortableExecutable;
 using System.Text.Json;
 
 namespace HotStuff.Host.Tests.Running;
@@ -27,6 +28,20 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(measured / 2.0, json.GetProperty("throughput_rps").GetDouble());
         Assert.True(json.GetProperty("latency_ms").GetProperty("p50").GetDouble() > 0);
         Assert.Equal(4, json.GetProperty("nodes").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task A_bench_says_so_exactly_when_the_program_is_not_precompiled()
+    {
+        const string Note = "not precompiled";
+        string[] bench = ["bench", "--genesis", _directory.File("missing.json")];
+        using var built = new PEReader(File.OpenRead(Path.Combine(HotStuffProcess.Folder, "HotStuff.Cluster.dll")));
+
+        // The tests' own copy of the program is never precompiled, and the one in its folder is in CI.
+        Assert.Contains(Note, (await InProcess.RunAsync(bench)).Output, StringComparison.Ordinal);
+        Assert.Equal(
+            built.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size == 0,
+            (await HotStuffProcess.RunAsync(bench)).Output.Contains(Note, StringComparison.Ordinal));
     }
 
     [Fact]
