@@ -13,6 +13,7 @@
 #     WORK=DIR       keeps all files in this new folder, whose parents every user must be able to enter
 #     RELEASED=DIR   caches the build of the release that founds the chain
 #     PROGRAMS=DIR   caches this build's packages and programs; empty it after a change
+#     TEST_PACKAGES=DIR  has this build's packages, with a new version 0.0.N, so that they are not packed again
 #     BASE_PORT=N    the first of the 500 ports, which each machine opens on its own address 127.0.N.M
 set -euo pipefail
 cd "$(dirname "$0")/.."

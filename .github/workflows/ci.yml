@@ -4,8 +4,12 @@ permissions:
   contents: read
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [build, quick, libraries, program, lifetime, protocol]
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -14,15 +18,15 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stage }}
   quick-tests:
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04-arm, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    # The README lists these platforms as untested. Remove this line when they pass.
-    continue-on-error: true
+    # The README says that macOS has not run. Remove this line when it passes.
+    continue-on-error: ${{ matrix.os == 'macos-latest' }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5

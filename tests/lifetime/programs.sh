@@ -32,8 +32,12 @@ install_tool() {
   local cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
   [ -x src/HotStuff.Host/bin/Release/net10.0/hotstuff ] || fail 'the program is not built (dotnet build -c Release)'
   mkdir -p "$programs/source" "$cache"
-  # No cache has packages with this version.
-  MinVerVersionOverride=0.0.$(date +%s) quietly dotnet msbuild "$parts/Packages.proj" -m -nodeReuse:false -p:PackageOutputPath="$programs/packages"
+  if [ -n "${TEST_PACKAGES:-}" ]; then
+    cp -rT "$TEST_PACKAGES" "$programs/packages"
+  else
+    # No cache has packages with this version.
+    MinVerVersionOverride=0.0.$(date +%s) quietly dotnet msbuild "$parts/Packages.proj" -m -nodeReuse:false -p:PackageOutputPath="$programs/packages"
+  fi
   cat > "$programs/nuget.config" << EOF
 <configuration>
   <packageSources><add key="hotstuff" value="$programs/packages" /></packageSources>

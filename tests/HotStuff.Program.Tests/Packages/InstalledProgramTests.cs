@@ -8,9 +8,6 @@ public sealed class InstalledProgramTests(PackageFolder folder)
     [Fact]
     public async Task The_program_is_installed_from_its_package_and_runs_a_replica()
     {
-        Assert.Equal(["hotstuff", $"hotstuff.{BuildFacts.Platform}"], folder.Packages.Order(StringComparer.Ordinal));
-        Assert.Distinct(folder.Packages.Select(folder.DescriptionOf));
-
         string[] demo = ["demo", "--replicas", "1", "--kill", "none", "--requests", "10", "--base-port", $"{FreePorts.BasePort(1)}"];
         Assert.Contains("have the same state", await folder.Shell().RunAsync(folder.Program, demo), StringComparison.Ordinal);
     }

@@ -11,10 +11,14 @@ public sealed class PackageUsers : ICollectionFixture<PackageFolder>;
 /// <summary>A folder with this build's packages, and next to it the folder of a user who has installed the program from them.</summary>
 public sealed class PackageFolder : IAsyncLifetime
 {
+    // .ci/run packs once, for these tests and the lifetime test.
+    private static readonly string? AlreadyPacked = Environment.GetEnvironmentVariable("TEST_PACKAGES");
+
     private readonly TemporaryDirectory _directory = new();
 
-    /// <summary>A stable version that no other run has, so that no package is taken from a cache.</summary>
-    public string Version { get; } = string.Create(CultureInfo.InvariantCulture, $"0.0.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+    /// <summary>The packages' version.</summary>
+    public string Version =>
+        Path.GetFileNameWithoutExtension(Directory.GetFiles(Folder, "HotStuff.Templates.*.nupkg").Single())["HotStuff.Templates.".Length..];
 
     /// <summary>The folder that contains the user's projects.</summary>
     public string UserFolder => _directory.File("user");
@@ -29,7 +33,7 @@ public sealed class PackageFolder : IAsyncLifetime
     public IEnumerable<string> Packages =>
         Directory.GetFiles(Folder, "*.nupkg").Select(Path.GetFileName).Select(file => file![..^$".{Version}.nupkg".Length]);
 
-    private string Folder => _directory.File("packages");
+    private string Folder => AlreadyPacked ?? _directory.File("packages");
 
     /// <inheritdoc/>
     public async Task InitializeAsync()
@@ -42,8 +46,14 @@ public sealed class PackageFolder : IAsyncLifetime
             </configuration>
             """);
 
-        var repository = new Shell(Checkout.Root, new Dictionary<string, string> { ["MinVerVersionOverride"] = Version });
-        await repository.RunAsync("dotnet", "pack", "--no-build", "-c", BuildFacts.Configuration, "-o", Folder);
+        if (AlreadyPacked is null)
+        {
+            // A stable version that no other run has, so that no package is taken from a cache.
+            var version = string.Create(CultureInfo.InvariantCulture, $"0.0.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+            var repository = new Shell(Checkout.Root, new Dictionary<string, string> { ["MinVerVersionOverride"] = version });
+            await repository.RunAsync("dotnet", "pack", "--no-build", "-c", BuildFacts.Configuration, "-o", Folder);
+        }
+
         await Shell().RunAsync("dotnet", "tool", "install", "hotstuff", "--tool-path", ToolFolder, "--source", Folder);
     }
 

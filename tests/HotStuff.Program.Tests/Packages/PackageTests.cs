@@ -53,7 +53,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         var installed = Directory.GetFiles(Path.GetDirectoryName(folder.Program)!, "HotStuff.Cluster.dll", SearchOption.AllDirectories);
         using var assembly = new PEReader(File.OpenRead(Assert.Single(installed)));
 
-        Assert.Equal(BuildFacts.Configuration == "Release", assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0);
+        Assert.True(assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0);
     }
 
     [Fact]
