@@ -11,7 +11,7 @@ projects='Client|ClientProtocol|Cluster|Network|StateMachine|StateStore|Sync|Typ
 included=$(sed -E 's/\w+/[HotStuff.&]*/g; s/[|]/,/g' <<< "$projects")
 coverlet=DataCollectionRunSettings.DataCollectors.DataCollector.Configuration
 # Counting every hit instead of the first would make the run many times slower.
-NODE_SEEDS=${1:-1000} dotnet test -c Release tests/HotStuff.Node.Tests/NodeSimulation --filter Seeds_with_all_faults_hold \
+NODE_SEEDS=${1:-1000} dotnet test -c Release tests/HotStuff.Node.Tests --filter Seeds_with_all_faults_hold \
   --collect 'XPlat Code Coverage' --results-directory "$results" \
   -- "$coverlet.Format=lcov" "$coverlet.SingleHit=true" "$coverlet.Include=$included" >&2 || failed=1
 

@@ -47,7 +47,8 @@ public class FaultyLeaderTests
         Assert.InRange(client.Answered - before, 30 * before, long.MaxValue);
     }
 
-    [VariantTheory]
+    [Theory]
+    [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
     public void A_leader_that_withholds_certificates_is_suspended_and_barely_delays_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 4);

@@ -56,10 +56,10 @@ public sealed class ArgumentFileTests : IDisposable
     [Fact]
     public async Task An_unreadable_argument_file_is_reported_with_how_to_escape_the_at_sign() => Assert.Equal(
         "hotstuff: '@alice' takes arguments from the file alice, which cannot be read; for the text itself write '@@alice'",
-        (await HotStuffProcess.RunAsync("kv", "put", "owner", "@alice")).FailedWith(2));
+        (await Tool.RunAsync("kv", "put", "owner", "@alice")).FailedWith(2));
 
     [Fact]
     public async Task An_option_after_a_double_dash_is_reported_as_a_surplus_value() => Assert.Equal(
         "hotstuff: '--dir' is one argument too many for 'put': everything after -- is an argument, so put options before it",
-        (await HotStuffProcess.RunAsync("kv", "put", "owner", "--", "--alice", "--dir", "local")).FailedWith(2));
+        (await Tool.RunAsync("kv", "put", "owner", "--", "--alice", "--dir", "local")).FailedWith(2));
 }

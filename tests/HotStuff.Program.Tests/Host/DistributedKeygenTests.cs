@@ -112,6 +112,6 @@ public sealed class DistributedKeygenTests : IDisposable
 
     private string Out(int replica, string file) => Path.Combine(_directory.File($"out-{replica}"), file);
 
-    private Task<ProcessResult> RunAsync(int replica, params string[] options) => HotStuffProcess.RunAsync(
+    private Task<ProcessResult> RunAsync(int replica, params string[] options) => Tool.RunAsync(
         ["keygen", "--distributed", "--replica", $"{replica}", "--exchange", Exchange, "--out", _directory.File($"out-{replica}"), .. options]);
 }

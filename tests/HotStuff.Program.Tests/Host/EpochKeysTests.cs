@@ -12,7 +12,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        (await HotStuffProcess.RunAsync("keygen", "--signatures", "bls", "--out", _directory.File("first"))).Succeeded();
+        (await Tool.RunAsync("keygen", "--signatures", "bls", "--out", _directory.File("first"))).Succeeded();
         for (var i = 0; i < 4; i++)
             Directory.CreateDirectory(_directory.File($"{i}"));
     }
@@ -83,12 +83,12 @@ public sealed class EpochKeysTests : IAsyncLifetime
     }
 
     private Task<ProcessResult> ApproveAsync(int copy, params string[] keys) =>
-        HotStuffProcess.RunAsync(["epoch", "approve", Plan(copy), .. keys.SelectMany(key => (string[])["--key", key])]);
+        Tool.RunAsync(["epoch", "approve", Plan(copy), .. keys.SelectMany(key => (string[])["--key", key])]);
 
     private Task<ProcessResult> RunAsync(int position, params string[] options) =>
         KeygenAsync(position, position == 3 ? ["--replica", "4", .. options] : ["--key", Key(position), .. options]);
 
-    private Task<ProcessResult> KeygenAsync(int position, params string[] options) => HotStuffProcess.RunAsync(
+    private Task<ProcessResult> KeygenAsync(int position, params string[] options) => Tool.RunAsync(
     [
         "keygen", "--distributed", "--epoch", Plan(position), "--exchange", Exchange, "--out", _directory.File($"{position}"), .. options,
     ]);

@@ -49,10 +49,10 @@ public sealed class GuardRailTests : IDisposable
     {
         string[] grant = [.. Grant, "--out", _directory.File("alice.grant")];
 
-        var all = await HotStuffProcess.RunAsync(grant);
+        var all = await Tool.RunAsync(grant);
 
         Assert.Contains("until the end of 2099-12-31 UTC", all.Succeeded(), StringComparison.Ordinal);
         Assert.Contains("includes administer", Assert.Single(all.ErrorLines), StringComparison.Ordinal);
-        Assert.Empty((await HotStuffProcess.RunAsync([.. grant, "--rights", "read"])).ErrorLines);
+        Assert.Empty((await Tool.RunAsync([.. grant, "--rights", "read"])).ErrorLines);
     }
 }

@@ -10,7 +10,7 @@ public sealed class KeygenTests
     {
         using var directory = new TemporaryDirectory();
 
-        (await HotStuffProcess.RunAsync("keygen", "--replicas", "7", "--chain", "payments", "--out", directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--replicas", "7", "--chain", "payments", "--out", directory.Path)).Succeeded();
 
         var genesis = Genesis.Load(directory.File("genesis.json"));
         Assert.Equal("payments", genesis.Chain);
@@ -43,7 +43,7 @@ public sealed class KeygenTests
     {
         using var directory = new TemporaryDirectory();
 
-        (await HotStuffProcess.RunAsync("keygen", "--out", directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", directory.Path)).Succeeded();
 
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(directory.File("replica-0.key")));
     }
@@ -52,15 +52,15 @@ public sealed class KeygenTests
     public async Task Existing_keys_are_not_overwritten_unless_forced()
     {
         using var directory = new TemporaryDirectory();
-        (await HotStuffProcess.RunAsync("keygen", "--out", directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", directory.Path)).Succeeded();
         var first = await File.ReadAllTextAsync(directory.File("replica-0.key"));
 
-        var again = await HotStuffProcess.RunAsync("keygen", "--out", directory.Path);
+        var again = await Tool.RunAsync("keygen", "--out", directory.Path);
 
         Assert.Contains("--force", again.FailedWith(2), StringComparison.Ordinal);
         Assert.Equal(first, await File.ReadAllTextAsync(directory.File("replica-0.key")));
 
-        (await HotStuffProcess.RunAsync("keygen", "--out", directory.Path, "--force")).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", directory.Path, "--force")).Succeeded();
         Assert.NotEqual(first, await File.ReadAllTextAsync(directory.File("replica-0.key")));
     }
 
@@ -69,7 +69,7 @@ public sealed class KeygenTests
     {
         using var directory = new TemporaryDirectory();
 
-        (await HotStuffProcess.RunAsync("keygen", "--hosts", "a.example,b.example,b.example,c.example", "--out", directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--hosts", "a.example,b.example,b.example,c.example", "--out", directory.Path)).Succeeded();
 
         var genesis = Genesis.Load(directory.File("genesis.json"));
         Assert.Equal(

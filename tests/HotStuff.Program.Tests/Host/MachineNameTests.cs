@@ -25,7 +25,7 @@ public sealed class MachineNameTests : IDisposable
         await KeygenAsync();
         await StartAndStopAsync(new Shop());
 
-        var node = await HotStuffProcess.RunAsync(Words("node --genesis @genesis.json --key @replica-0.key --data @data"));
+        var node = await Tool.RunAsync(Words("node --genesis @genesis.json --key @replica-0.key --data @data"));
 
         Assert.Contains("the class Shop of HotStuff.Program.Tests", node.FailedWith(2), StringComparison.Ordinal);
         await StartAndStopAsync(new RenamedShop());

@@ -11,7 +11,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
-    public async Task InitializeAsync() => (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path)).Succeeded();
+    public async Task InitializeAsync() => (await Tool.RunAsync("keygen", "--out", _directory.Path)).Succeeded();
 
     public Task DisposeAsync() => Task.CompletedTask;
 
@@ -94,7 +94,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task A_busy_port_for_operators_is_found_before_the_consensus_port_is_opened(string port, string key)
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
         using var genesis = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json")));
         var validator = genesis.RootElement.GetProperty("validators")[0];
@@ -128,7 +128,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task A_port_in_use_is_reported_with_its_key(string port, string key)
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
         using var genesis = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json")));
         var number = genesis.RootElement.GetProperty("validators")[0].GetProperty(port).GetInt32();
@@ -141,7 +141,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Operator_commands_from_other_machines_need_a_token_or_certificates()
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
         await File.WriteAllTextAsync(
             _directory.File("node.conf"), "hotstuff { commands.host = 0.0.0.0, durability = memory, ops.enabled = off, http.enabled = off }");
@@ -153,10 +153,10 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task A_data_directory_of_another_chain_is_refused_and_nothing_in_it_is_lost()
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--replicas", "1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--replicas", "1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
         await RunsAsync();
         using var other = new TemporaryDirectory();
-        (await HotStuffProcess.RunAsync("keygen", "--out", other.Path, "--replicas", "1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", other.Path, "--replicas", "1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
 
         var refusal = await RefusalAsync("--key", other.File("replica-0.key"), "--genesis", other.File("genesis.json"));
 
@@ -169,7 +169,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task A_data_directory_of_another_replica_is_refused()
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
             $"{FreePorts.BasePort()}")).Succeeded();
         await RunsAsync();
 
@@ -183,7 +183,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task Peers_that_cannot_be_reached_are_a_line_each_and_no_stack_trace()
     {
-        (await HotStuffProcess.RunAsync(
+        (await Tool.RunAsync(
             "keygen", "--out", _directory.Path, "--force", "--hosts", "127.0.0.1,no-such-host.invalid,127.0.0.1,127.0.0.1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
 
         var lines = await RunsAsync();
@@ -198,7 +198,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     public async Task A_key_file_of_another_chain_is_refused()
     {
         using var other = new TemporaryDirectory();
-        (await HotStuffProcess.RunAsync("keygen", "--out", other.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--out", other.Path)).Succeeded();
 
         Assert.Contains("chainId", await RefusalAsync("--key", other.File("replica-0.key")), StringComparison.Ordinal);
     }
@@ -216,7 +216,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         using var occupied = new TcpListener(IPAddress.Loopback, basePort + 101);
         occupied.Start();
 
-        var result = await HotStuffProcess.RunAsync("bench", "--base-port", $"{basePort}", "--duration", "1");
+        var result = await Tool.RunAsync("bench", "--base-port", $"{basePort}", "--duration", "1");
 
         Assert.Equal(
             $"hotstuff: port {basePort + 101} (consensus of r1) is in use; stop what uses it, or move all ports with --base-port", result.FailedWith(2));
@@ -224,7 +224,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
 
     private async Task<string> RefusalAsync(params string[] arguments)
     {
-        return (await HotStuffProcess.RunAsync(Arguments(arguments))).FailedWith(2);
+        return (await Tool.RunAsync(Arguments(arguments))).FailedWith(2);
     }
 
     /// <summary>Runs the node until it is ready and has tried its peers, then stops it and returns its log.</summary>

@@ -48,7 +48,7 @@ public sealed class PbmCommandTests
     [Fact]
     public async Task Help_needs_no_node()
     {
-        var help = (await HotStuffProcess.RunAsync("pbm", "help", "cluster")).Succeeded();
+        var help = (await Tool.RunAsync("pbm", "help", "cluster")).Succeeded();
 
         Assert.Contains("  cluster leave [-a ADDRESS]", help, StringComparison.Ordinal);
         Assert.Contains("-a ADDRESS, --address: ", help, StringComparison.Ordinal);
@@ -59,7 +59,7 @@ public sealed class PbmCommandTests
     {
         var port = FreePorts.BasePort();
 
-        Assert.StartsWith($"hotstuff: 127.0.0.1:{port} cannot be reached: ", (await HotStuffProcess.RunAsync("pbm", $"127.0.0.1:{port}", "cluster", "show")).FailedWith(2), StringComparison.Ordinal);
+        Assert.StartsWith($"hotstuff: 127.0.0.1:{port} cannot be reached: ", (await Tool.RunAsync("pbm", $"127.0.0.1:{port}", "cluster", "show")).FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]

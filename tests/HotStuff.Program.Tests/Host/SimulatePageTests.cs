@@ -12,7 +12,7 @@ public sealed partial class SimulatePageTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("view-change.html");
 
-        var output = (await HotStuffProcess.RunAsync("simulate", "--protocol", "basic", "--scenario", "view-change", "--page", file)).Succeeded();
+        var output = (await Tool.RunAsync("simulate", "--protocol", "basic", "--scenario", "view-change", "--page", file)).Succeeded();
 
         Assert.StartsWith($"{file}: ", output, StringComparison.Ordinal);
         var trace = await TraceAsync(file);
@@ -41,8 +41,8 @@ public sealed partial class SimulatePageTests
         using var directory = new TemporaryDirectory();
         var (first, second) = (directory.File("first.html"), directory.File("second.html"));
 
-        (await HotStuffProcess.RunAsync("simulate", "--seed", "3", "--faults", "crash,loss", "--page", first)).Succeeded();
-        (await HotStuffProcess.RunAsync("simulate", "--seed", "3", "--faults", "crash,loss", "--page", second)).Succeeded();
+        (await Tool.RunAsync("simulate", "--seed", "3", "--faults", "crash,loss", "--page", first)).Succeeded();
+        (await Tool.RunAsync("simulate", "--seed", "3", "--faults", "crash,loss", "--page", second)).Succeeded();
 
         var trace = await TraceAsync(first);
         Assert.Equal("hotstuff simulate --protocol chained --replicas 4 --faults crash,loss --seed 3 --page FILE", trace.GetProperty("command").GetString());
@@ -57,7 +57,7 @@ public sealed partial class SimulatePageTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("twins.html");
 
-        (await HotStuffProcess.RunAsync("simulate", "--twins", "--seed", "120000", "--page", file)).Succeeded();
+        (await Tool.RunAsync("simulate", "--twins", "--seed", "120000", "--page", file)).Succeeded();
 
         var trace = await TraceAsync(file);
         var names = trace.GetProperty("cluster").GetProperty("replicas").EnumerateArray().Select(replica => replica.GetProperty("name").GetString()!).ToArray();

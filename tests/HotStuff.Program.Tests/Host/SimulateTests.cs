@@ -32,7 +32,7 @@ public sealed class SimulateTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("simulate.json");
 
-        var output = (await HotStuffProcess.RunAsync("simulate", "--protocol", "basic", "--seeds", "11..30", "--json", file)).Succeeded();
+        var output = (await Tool.RunAsync("simulate", "--protocol", "basic", "--seeds", "11..30", "--json", file)).Succeeded();
 
         Assert.Contains("20 seeds, basic, any leaders, 4 replicas", output, StringComparison.Ordinal);
         Assert.Contains("crashes", output, StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class SimulateTests
     {
         string[] line = ["simulate", "--faults", "crash,liars,clients,reconfigure", "--nodes", "--seed", "5", "--trace"];
 
-        var outputs = await Task.WhenAll(Enumerable.Range(0, 2).Select(async _ => (await HotStuffProcess.RunAsync(line)).Succeeded()));
+        var outputs = await Task.WhenAll(Enumerable.Range(0, 2).Select(async _ => (await Tool.RunAsync(line)).Succeeded()));
 
         // The lines of progress and speed depend on real time.
         var traces = outputs.Select(output => output.Split('\n')
@@ -67,8 +67,8 @@ public sealed class SimulateTests
     public async Task A_seed_is_replayed_as_a_diagram_the_same_each_time()
     {
         string[] line = ["simulate", "--seed", "3", "--faults", "crash,loss", "--leaders", "reputation", "--trace"];
-        var first = Diagram((await HotStuffProcess.RunAsync(line)).Succeeded());
-        var second = Diagram((await HotStuffProcess.RunAsync(line)).Succeeded());
+        var first = Diagram((await Tool.RunAsync(line)).Succeeded());
+        var second = Diagram((await Tool.RunAsync(line)).Succeeded());
 
         Assert.True(first.Count > 100);
         Assert.Equal(first, second);
@@ -85,7 +85,7 @@ public sealed class SimulateTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("normal.mmd");
 
-        (await HotStuffProcess.RunAsync("simulate", "--protocol", "basic", "--scenario", "normal", "--mermaid", file)).Succeeded();
+        (await Tool.RunAsync("simulate", "--protocol", "basic", "--scenario", "normal", "--mermaid", file)).Succeeded();
 
         var lines = await File.ReadAllLinesAsync(file);
         Assert.Equal("sequenceDiagram", lines[0]);

@@ -22,7 +22,7 @@ public sealed class SimulateTwinsTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("twins.json");
 
-        var output = (await HotStuffProcess.RunAsync("simulate", "--twins", "--protocol", "hotstuff2", "--replicas", "7", "--seeds", "1..40", "--json", file)).Succeeded();
+        var output = (await Tool.RunAsync("simulate", "--twins", "--protocol", "hotstuff2", "--replicas", "7", "--seeds", "1..40", "--json", file)).Succeeded();
 
         Assert.Contains("40 scenarios, hotstuff2, 7 replicas, 2 with a twin", output, StringComparison.Ordinal);
         Assert.Matches("violations +none", output);
@@ -37,7 +37,7 @@ public sealed class SimulateTwinsTests
     [Trait("Run", "long")]
     public async Task A_part_of_the_exhaustive_set_is_run_by_its_numbers()
     {
-        var output = (await HotStuffProcess.RunAsync("simulate", "--twins", "--protocol", "basic", "--seeds", "119600..119640")).Succeeded();
+        var output = (await Tool.RunAsync("simulate", "--twins", "--protocol", "basic", "--seeds", "119600..119640")).Succeeded();
 
         Assert.Contains("41 scenarios, basic, 4 replicas, 1 with a twin", output, StringComparison.Ordinal);
         Assert.Matches("violations +none", output);
@@ -50,7 +50,7 @@ public sealed class SimulateTwinsTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("twins.mmd");
 
-        var lines = (await HotStuffProcess.RunAsync("simulate", "--twins", "--seed", "120000", "--trace", "--mermaid", file)).Succeeded().Split('\n');
+        var lines = (await Tool.RunAsync("simulate", "--twins", "--seed", "120000", "--trace", "--mermaid", file)).Succeeded().Split('\n');
 
         Assert.Contains(lines, line => line.StartsWith("4/0 1@00'123 1@00'123 ", StringComparison.Ordinal));
         Assert.Contains("  r4 is the twin of r0", lines);

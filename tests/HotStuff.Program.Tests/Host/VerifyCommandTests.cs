@@ -96,7 +96,7 @@ public sealed class VerifyCommandTests
         Save(Command(1, "Pay", "{}"), [1, .. "Low"u8]);
         Assert.Contains("they fit both", await NodeAsync(), StringComparison.Ordinal);
         Assert.Contains("NO EFFECT: refused Low", await NodeAsync("typed"), StringComparison.Ordinal);
-        var verified = await HotStuffProcess.RunAsync("verify", receipt, "--genesis", genesisFile, "--state-machine", "typed");
+        var verified = await Tool.RunAsync("verify", receipt, "--genesis", genesisFile, "--state-machine", "typed");
         Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
 
         void Save(byte[] command, byte[] result) => ReceiptOf(genesis, signer, command, result).Save(receipt);

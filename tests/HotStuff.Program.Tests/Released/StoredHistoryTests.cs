@@ -117,7 +117,7 @@ public sealed class StoredHistoryTests : IDisposable
         File.Move($"{chain}/recent.json", $"{chain}/genesis.json", overwrite: true);
 
         await RunAsync(chain, "verify", $"{chain}/after.receipt.json");
-        var before = await HotStuffProcess.RunAsync("verify", $"{chain}/before.receipt.json", "--genesis", $"{chain}/genesis.json");
+        var before = await Tool.RunAsync("verify", $"{chain}/before.receipt.json", "--genesis", $"{chain}/genesis.json");
 
         Assert.Contains("ended with a salvage or restore", before.FailedWith(1), StringComparison.Ordinal);
     }
@@ -139,7 +139,7 @@ public sealed class StoredHistoryTests : IDisposable
 
         try
         {
-            (await HotStuffProcess.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();
+            (await Tool.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();
             await RunAsync(chain, "epoch", "salvage", "--backup", backup, "--backup", archive, "--out", next);
             for (var i = 0; i < 3; i++)
                 await RunAsync(chain, "epoch", "approve", next, "--key", $"{chain}/replica-{i}.key", "--yes");
@@ -150,7 +150,7 @@ public sealed class StoredHistoryTests : IDisposable
         }
         finally
         {
-            await HotStuffProcess.RunAsync("down", "--dir", chain);
+            await Tool.RunAsync("down", "--dir", chain);
         }
     }
 
@@ -158,7 +158,7 @@ public sealed class StoredHistoryTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     private static async Task<string> RunAsync(string chain, params string[] arguments) =>
-        (await HotStuffProcess.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", $"{chain}/genesis.json"])).Succeeded();
+        (await Tool.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", $"{chain}/genesis.json"])).Succeeded();
 
     private static Task<string> InspectAsync(string chain, string backup, string view) =>
         RunAsync(chain, ["inspect", backup, "--key-value", "--json", .. view.Split(' ')]);

@@ -29,7 +29,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
         Extract(format);
         var file = _files.File("genesis.json");
 
-        (await HotStuffProcess.RunAsync(
+        (await Tool.RunAsync(
             ["member", "assemble", .. Owners.Select(owner => $"{_chain}/{owner}.member.json"), "--chain", "new", "--out", file])).Succeeded();
 
         var (released, assembled) = (Genesis.Load(GenesisFile), Genesis.Load(file));
@@ -45,7 +45,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
         Extract(format);
         var expected = await File.ReadAllLinesAsync($"{_chain}/alpha/check.expected");
 
-        var check = await HotStuffProcess.RunAsync("member", "check", GenesisFile, "--key", $"{_chain}/alpha/member.key");
+        var check = await Tool.RunAsync("member", "check", GenesisFile, "--key", $"{_chain}/alpha/member.key");
 
         var fingerprint = expected.Single(line => line.StartsWith("fingerprint: ", StringComparison.Ordinal));
         Assert.Contains(fingerprint, check.Succeeded(), StringComparison.Ordinal);
@@ -118,7 +118,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
         }));
 
     private Task<ProcessResult> RunAsync(params string[] arguments) =>
-        HotStuffProcess.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", GenesisFile]);
+        Tool.RunAsync(Eventually.Deadline, [.. arguments, "--genesis", GenesisFile]);
 
     private Task<ProcessResult> RunAsAsync(string client, params string[] arguments) =>
         RunAsync(["kv", .. arguments, "--client-key", $"{_chain}/{client}.key", "--grant", $"{_chain}/{client}.grant"]);

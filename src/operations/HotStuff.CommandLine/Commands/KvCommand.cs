@@ -247,7 +247,7 @@ internal sealed partial class KvCommand : HostCommand
 
         private static void Print(KeyValueResult result, bool isHex, bool hasReceipt)
         {
-            using var output = Console.OpenStandardOutput();
+            using var output = Terminal.OpenRawOutput();
             var encoding = Console.Out.Encoding;
             var end = encoding.GetBytes(Environment.NewLine);
             if (result.Status == KeyValueStatus.Ok)

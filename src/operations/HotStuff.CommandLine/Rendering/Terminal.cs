@@ -12,6 +12,9 @@ internal static class Terminal
 
     public static IAnsiConsole Output { get; } = Create();
 
+    /// <summary>Opens standard output for bytes. It can be replaced, because <see cref="Console.SetOut"/> redirects only text.</summary>
+    public static Func<Stream> OpenRawOutput { get; set; } = Console.OpenStandardOutput;
+
     /// <summary>Whether lines can be redrawn.</summary>
     public static bool IsLive => Output.Profile.Capabilities.Interactive && Output.Profile.Capabilities.Ansi && !Console.IsOutputRedirected;
 

@@ -56,7 +56,7 @@ public sealed class ExperimentFileTests
         using var directory = new TemporaryDirectory();
         await File.WriteAllTextAsync(directory.File("bad.json"), """{ "name": "bad", "description": "", "axes": { "rate": [5, "fast"] } }""");
 
-        var result = await HotStuffProcess.RunAsync("experiment", directory.File("bad.json"), "--out", directory.File("out"));
+        var result = await Tool.RunAsync("experiment", directory.File("bad.json"), "--out", directory.File("out"));
 
         Assert.Equal(
             $"hotstuff: {directory.File("bad.json")}: rate=fast: --rate is 'fast'; allowed: a number of commands per second from 0.01 to 100000000", result.FailedWith(2));

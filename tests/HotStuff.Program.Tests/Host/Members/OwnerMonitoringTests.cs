@@ -49,7 +49,7 @@ public sealed class OwnerMonitoringTests : IAsyncLifetime, IDisposable
 
         _nodes[1].Pause();
         var file = _owners.FileOf("alpha", "status.json");
-        var status = await HotStuffProcess.RunAsync("status", "--genesis", _owners.Genesis, "--json", file);
+        var status = await Tool.RunAsync("status", "--genesis", _owners.Genesis, "--json", file);
 
         Assert.Contains("the chain is halted", status.FailedWith(1), StringComparison.Ordinal);
         Assert.Matches(@"(?s)^Halted: .*r1 \(beta\): paused by an operator.*r3 \(gamma\): no answer.*r3 \(gamma\) .*unreachable", status.Output);

@@ -36,7 +36,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
     {
         var before = GrantFile.Load(In(ServiceGrant));
 
-        var result = await HotStuffProcess.RunAsync("renew", In("production"));
+        var result = await Tool.RunAsync("renew", In("production"));
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains("was retired in epoch 1", result.Output, StringComparison.Ordinal);
@@ -125,7 +125,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
     private Task<ProcessResult> ProvisionPodAsync() => InProcess.RunAsync(
         "provision", "--genesis", In(Recent), "--key", In(ReplicaKey), "--kubernetes", "--program", "/app/Shop", "--out", In("own"));
 
-    private Task<ProcessResult> GrantAsync(string authority) => HotStuffProcess.RunAsync(
+    private Task<ProcessResult> GrantAsync(string authority) => Tool.RunAsync(
         "grant", Convert.ToHexStringLower(GrantFile.Load(In(ServiceGrant)).ClientKey.Span), "--authority", In(authority), "--name", "alice",
         "--rights", "read", "--until", "2999-01-01", "--genesis", In(Recent), "--out", In("alice.grant"));
 

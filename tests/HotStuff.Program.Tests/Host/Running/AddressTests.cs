@@ -20,7 +20,7 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
     public async Task A_cluster_on_IPv6_commits_and_its_operators_see_all_members(string transport)
     {
         var basePort = FreePorts.BasePort();
-        var keygen = await HotStuffProcess.RunAsync(
+        var keygen = await Tool.RunAsync(
             "keygen", "--hosts", "::1,[::1],::1,0:0:0:0:0:0:0:1", "--base-port", $"{basePort}", "--out", _directory.Path);
         keygen.Succeeded();
         await File.WriteAllTextAsync(
@@ -34,11 +34,11 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
         (await RunAsync("kv", "put", "colour", "green")).Succeeded();
         Assert.Equal("green\n", (await RunAsync("kv", "get", "colour")).Succeeded());
         Assert.Contains($"[::1]:{basePort + 200}", (await RunAsync("status")).Succeeded(), StringComparison.Ordinal);
-        var peers = (await HotStuffProcess.RunAsync("pbm", $"[::1]:{basePort + 400}", "hotstuff", "peers")).Succeeded();
+        var peers = (await Tool.RunAsync("pbm", $"[::1]:{basePort + 400}", "hotstuff", "peers")).Succeeded();
         Assert.Contains("3 of 3 are authenticated", peers, StringComparison.Ordinal);
 
         await HasMembersAsync(basePort + 400, 4);
-        var members = (await HotStuffProcess.RunAsync("pbm", $"[::1]:{basePort + 400}", "cluster", "show")).Succeeded();
+        var members = (await Tool.RunAsync("pbm", $"[::1]:{basePort + 400}", "cluster", "show")).Succeeded();
         Assert.Contains($"akka.tcp://ops@[::1]:{basePort + 3} | [replica] | up | reachable", members, StringComparison.Ordinal);
     }
 
@@ -57,5 +57,5 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
     }
 
     private Task<ProcessResult> RunAsync(params string[] arguments) =>
-        HotStuffProcess.RunAsync(RunningCluster.Bound, [.. arguments, "--dir", _directory.Path]);
+        Tool.RunAsync(RunningCluster.Bound, [.. arguments, "--dir", _directory.Path]);
 }

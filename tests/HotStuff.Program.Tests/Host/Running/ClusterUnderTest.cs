@@ -40,10 +40,7 @@ public class ClusterUnderTest : IAsyncLifetime
 
     internal Task<ProcessResult> UpAsync() => RunAsync("up", "--base-port", $"{BasePort}");
 
-    /// <summary>Runs a command that is expected to fail. Its standard output is not captured.</summary>
-    internal Task<ProcessResult> TryAsync(params string[] arguments) => InProcess.RunAsync([.. arguments, "--dir", Path]);
-
-    internal Task<ProcessResult> RunAsync(params string[] arguments) => HotStuffProcess.RunAsync(RunningCluster.Bound, [.. arguments, "--dir", Path]);
+    internal Task<ProcessResult> RunAsync(params string[] arguments) => Tool.RunAsync(RunningCluster.Bound, [.. arguments, "--dir", Path]);
 }
 
 /// <summary>A cluster without the services for operators and browsers, which account for a third of the startup cost.</summary>
@@ -59,7 +56,7 @@ public sealed class PlainClusterUnderTest : ClusterUnderTest
     internal override async Task PrepareAsync()
     {
         string[] keygen = ["keygen", "--replicas", $"{Replicas}", "--base-port", $"{BasePort}", "--out", Path, .. Limits];
-        (await HotStuffProcess.RunAsync(keygen)).Succeeded();
+        (await Tool.RunAsync(keygen)).Succeeded();
         await System.IO.File.WriteAllTextAsync(File("node.conf"), Settings);
     }
 }

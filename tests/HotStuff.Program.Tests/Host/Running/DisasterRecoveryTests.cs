@@ -17,32 +17,32 @@ public sealed class DisasterRecoveryTests
             (await cluster.UpAsync()).Succeeded();
             await IncrementAsync(times: 8);
             (await cluster.RunAsync("backup", backup)).Succeeded();
-            Assert.Contains("already exists", (await cluster.TryAsync("backup", backup)).FailedWith(1), StringComparison.Ordinal);
+            Assert.Contains("already exists", (await cluster.RunAsync("backup", backup)).FailedWith(1), StringComparison.Ordinal);
             await IncrementAsync(times: 4);
             string[] beforeAccident = ["--to-time", TimeProvider.System.GetUtcNow().ToString("O")];
             await IncrementAsync(times: 4);
             if (OperatingSystem.IsLinux())
-                Assert.Contains("is in use", (await cluster.TryAsync("restore", data, "--dry-run")).FailedWith(1), StringComparison.Ordinal);
+                Assert.Contains("is in use", (await cluster.RunAsync("restore", data, "--dry-run")).FailedWith(1), StringComparison.Ordinal);
             (await cluster.RunAsync("down")).Succeeded();
             Directory.Delete(data, recursive: true);
 
-            Assert.EndsWith("use --lost-chain", (await cluster.TryAsync("restore", backup, "--data", data)).FailedWith(1), StringComparison.Ordinal);
+            Assert.EndsWith("use --lost-chain", (await cluster.RunAsync("restore", backup, "--data", data)).FailedWith(1), StringComparison.Ordinal);
             var report = await cluster.RunAsync(["restore", backup, cluster.File("archive"), .. beforeAccident, "--data", data, "--lost-chain"]);
             Assert.Contains("gives up 4 commands", report.Succeeded(), StringComparison.Ordinal);
             (await cluster.UpAsync()).Succeeded();
-            var halted = await cluster.TryAsync("status");
+            var halted = await cluster.RunAsync("status");
             Assert.Contains("the chain is halted: see \"Restore a lost chain\"", halted.FailedWith(1), StringComparison.Ordinal);
             (await cluster.RunAsync(["epoch", "salvage", "--backup", cluster.File("archive"), .. beforeAccident, "--out", epoch])).Succeeded();
-            (await HotStuffProcess.RunAsync("epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--yes")).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--yes")).Succeeded();
             (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();
 
             Assert.Equal("13\n", (await cluster.RunAsync("kv", "incr", "n")).Succeeded());
             (await cluster.RunAsync("down")).Succeeded();
-            var audit = await HotStuffProcess.RunAsync("audit", cluster.File("archive"), "--genesis", cluster.File("genesis.json"), "--key-value");
+            var audit = await Tool.RunAsync("audit", cluster.File("archive"), "--genesis", cluster.File("genesis.json"), "--key-value");
             Assert.Contains("are committed: 13 commands", audit.Succeeded(), StringComparison.Ordinal);
             Assert.Contains("with a salvage or restore", audit.Output, StringComparison.Ordinal);
             // The replica has signed in epoch 1 by now, and would sign there again.
-            var again = await cluster.TryAsync("restore", backup, "--data", cluster.File("again"), "--lost-chain");
+            var again = await cluster.RunAsync("restore", backup, "--data", cluster.File("again"), "--lost-chain");
             Assert.Contains("describes a later epoch", again.FailedWith(1), StringComparison.Ordinal);
         }
         finally

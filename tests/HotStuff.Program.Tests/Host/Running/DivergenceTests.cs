@@ -29,7 +29,7 @@ public sealed class DivergenceTests : IDisposable
             await client.SubmitAsync("anything"u8.ToArray());
             await Eventually.Holds(async () => (await nodes[2].ReportAsync(withDigest: false, CancellationToken.None)).Status.DivergedAt is not null);
 
-            var status = await HotStuffProcess.RunAsync("status", "--genesis", _directory.File("genesis.json"), "--json", _directory.File("status.json"));
+            var status = await Tool.RunAsync("status", "--genesis", _directory.File("genesis.json"), "--json", _directory.File("status.json"));
 
             Assert.Equal(1, status.ExitCode);
             Assert.Matches(@"^hotstuff: r2 diverged at block \d+: see ", Assert.Single(status.ErrorLines));

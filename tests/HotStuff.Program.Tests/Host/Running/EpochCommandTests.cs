@@ -27,7 +27,7 @@ public sealed class EpochCommandTests
             var (first, second) = (cluster.File("first.json"), cluster.File("second.json"));
             (await cluster.RunAsync("epoch", "draft", "--command-bytes", "131072", "--out", first)).Succeeded();
             (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", second)).Succeeded();
-            (await HotStuffProcess.RunAsync("epoch", "approve", first, "--key", cluster.File("replica-0.key"))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", first, "--key", cluster.File("replica-0.key"))).Succeeded();
             Assert.Equal("epoch 1 has begun with r0\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
 
             Assert.Equal("epoch 1 has begun already\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
@@ -194,6 +194,6 @@ public sealed class EpochCommandTests
     private static async Task ApproveAsync(ClusterUnderTest cluster, string file, params string[] keys)
     {
         foreach (var key in keys)
-            (await HotStuffProcess.RunAsync("epoch", "approve", file, "--key", cluster.File(key))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", file, "--key", cluster.File(key))).Succeeded();
     }
 }

@@ -79,7 +79,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
             await File.WriteAllTextAsync(Path.Combine(inbox, name), text.Replace("127.0.0.1", "localhost", StringComparison.Ordinal));
         }
 
-        var approved = await HotStuffProcess.RunAsync("epoch", "approve", Path.Combine(inbox, "next.json"), "--key", Key);
+        var approved = await Tool.RunAsync("epoch", "approve", Path.Combine(inbox, "next.json"), "--key", Key);
 
         Assert.Contains("r0 host: 127.0.0.1 -> localhost", approved.Succeeded(), StringComparison.Ordinal);
     }
@@ -131,14 +131,14 @@ public sealed class InformedApprovalTests : IAsyncLifetime
         var other = Directory.CreateDirectory(_cluster.File("other")).FullName;
         KeyGenerator.Create(First.Chain, 1, address: PortPlan.From(_cluster.BasePort).Local).Genesis.Save(Path.Combine(other, "genesis.json"));
 
-        var wrong = await HotStuffProcess.RunAsync("pbm", "--dir", other, "hotstuff", "pause");
+        var wrong = await Tool.RunAsync("pbm", "--dir", other, "hotstuff", "pause");
 
         Assert.Contains("is not r0 of the chain in --dir", wrong.FailedWith(2), StringComparison.Ordinal);
         Assert.Contains("changes from epoch 0:", (await _cluster.RunAsync("pbm", "epoch", "draft", "-p", "basic")).Succeeded(), StringComparison.Ordinal);
     }
 
     private Task<ProcessResult> ApproveAsync(params string[] options) =>
-        HotStuffProcess.RunAsync(["epoch", "approve", Draft, "--key", Key, .. options]);
+        Tool.RunAsync(["epoch", "approve", Draft, "--key", Key, .. options]);
 
     private async Task StartWithCommandPortAsync()
     {

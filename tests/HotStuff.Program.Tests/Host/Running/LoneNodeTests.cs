@@ -10,7 +10,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
     private readonly int _basePort = FreePorts.BasePort(1);
 
     public async Task InitializeAsync() =>
-        (await HotStuffProcess.RunAsync("keygen", "--replicas", "1", "--base-port", $"{_basePort}", "--out", _directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--replicas", "1", "--base-port", $"{_basePort}", "--out", _directory.Path)).Succeeded();
 
     public Task DisposeAsync()
     {
@@ -40,7 +40,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
         using var node = PidNamespaceFactAttribute.Start([Path.Combine(HotStuffProcess.Folder, "hotstuff"), .. Arguments])!;
         Assert.Contains("pid 1,", await Processes.LineWithAsync(node.StandardOutput, "ready"), StringComparison.Ordinal);
 
-        (await HotStuffProcess.RunAsync("pbm", $"127.0.0.1:{_basePort + 400}", "hotstuff", "kill")).Succeeded();
+        (await Tool.RunAsync("pbm", $"127.0.0.1:{_basePort + 400}", "hotstuff", "kill")).Succeeded();
 
         var output = await node.StandardOutput.ReadToEndAsync().WaitAsync(RunningCluster.Bound);
         await node.WaitForExitAsync().WaitAsync(RunningCluster.Bound);
@@ -58,16 +58,16 @@ public sealed class LoneNodeTests : IAsyncLifetime
         await WriteAsync(node, key);
         await Processes.LineWithAsync(node.StandardOutput, "ready");
 
-        (await HotStuffProcess.RunAsync("epoch", "draft", "--batch", "1000", "--out", next, "--genesis", genesis)).Succeeded();
+        (await Tool.RunAsync("epoch", "draft", "--batch", "1000", "--out", next, "--genesis", genesis)).Succeeded();
         using var approval = HotStuffProcess.Start("epoch", "approve", next, "--key", "/dev/stdin");
         await WriteAsync(approval, key);
         Assert.Contains("approved by r0", await approval.StandardOutput.ReadToEndAsync(), StringComparison.Ordinal);
-        (await HotStuffProcess.RunAsync("epoch", "submit", next, "--genesis", genesis)).Succeeded();
-        (await HotStuffProcess.RunAsync("kv", "put", "a", "1", "--genesis", genesis)).Succeeded();
+        (await Tool.RunAsync("epoch", "submit", next, "--genesis", genesis)).Succeeded();
+        (await Tool.RunAsync("kv", "put", "a", "1", "--genesis", genesis)).Succeeded();
 
         Assert.Equal(
             "hotstuff: /dev/stdin: the pipe is empty; a pipe can be read only once",
-            (await HotStuffProcess.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
+            (await Tool.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
 
         static async Task WriteAsync(TestProcess process, string text)
         {

@@ -106,7 +106,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     public async Task A_node_leaves_the_management_cluster_under_load_without_affecting_clients()
     {
         await HasMembersAsync(3, 4);
-        var load = HotStuffProcess.RunAsync(
+        var load = Tool.RunAsync(
             RunningCluster.Bound, "bench", "--genesis", cluster.File("genesis.json"), "--duration", "3", "--warmup", "0", "--outstanding", "50");
 
         Assert.Contains("has left; consensus continues", await PbmAsync(3, "cluster", "leave"), StringComparison.Ordinal);
@@ -135,7 +135,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 
     private string Address(int replica) => $"127.0.0.1:{cluster.BasePort + 400 + replica}";
 
-    private Task<ProcessResult> RunAsync(int replica, params string[] command) => HotStuffProcess.RunAsync(["pbm", Address(replica), .. command]);
+    private Task<ProcessResult> RunAsync(int replica, params string[] command) => Tool.RunAsync(["pbm", Address(replica), .. command]);
 
     private async Task<string> PbmAsync(int replica, params string[] command) => (await RunAsync(replica, command)).Succeeded();
 

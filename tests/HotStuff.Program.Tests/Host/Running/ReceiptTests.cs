@@ -48,7 +48,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
         using var directory = new TemporaryDirectory();
         var receipt = directory.File("receipt.json");
 
-        (await HotStuffProcess.RunAsync("kv", "put", "a", "b", "--receipt", receipt, "--genesis", directory.File("none.json")))
+        (await Tool.RunAsync("kv", "put", "a", "b", "--receipt", receipt, "--genesis", directory.File("none.json")))
             .FailedWith(2);
 
         Assert.False(File.Exists(receipt));
@@ -101,7 +101,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     private async Task AssertNeedsTwoAsync(params string[] options)
     {
         using var directory = new TemporaryDirectory();
-        (await HotStuffProcess.RunAsync(["keygen", .. options, "--out", directory.Path])).Succeeded();
+        (await Tool.RunAsync(["keygen", .. options, "--out", directory.Path])).Succeeded();
         var genesis = directory.File("genesis.json");
         var unsigned = await files.DamageAsync(files.First, receipt =>
         {
@@ -125,7 +125,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     }
 
     private Task<ProcessResult> VerifyAsync(string file) =>
-        HotStuffProcess.RunAsync(RunningCluster.Bound, "verify", file, "--genesis", files.Genesis);
+        Tool.RunAsync(RunningCluster.Bound, "verify", file, "--genesis", files.Genesis);
 
     private Task<ProcessResult> NodeAsync(string file) => NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", file, files.Genesis);
 }

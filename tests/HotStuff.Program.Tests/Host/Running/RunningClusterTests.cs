@@ -69,7 +69,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         var receipt = cluster.File("receipt.json");
         (await cluster.RunAsync("kv", "put", "proven", "yes", "--receipt", receipt)).Succeeded();
 
-        var output = (await HotStuffProcess.RunAsync("verify", receipt, "--genesis", cluster.File("genesis.json"))).Succeeded();
+        var output = (await Tool.RunAsync("verify", receipt, "--genesis", cluster.File("genesis.json"))).Succeeded();
 
         Assert.Contains("put proven yes", output, StringComparison.Ordinal);
     }
@@ -77,12 +77,12 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_failed_command_prints_one_line_and_exits_with_1()
     {
-        Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "nothing")).FailedWith(1));
-        Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "nothing", "--read", "stale")).FailedWith(1));
-        Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "delete", "nothing")).FailedWith(1));
+        Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "get", "nothing")).FailedWith(1));
+        Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "get", "nothing", "--read", "stale")).FailedWith(1));
+        Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "delete", "nothing")).FailedWith(1));
         (await cluster.RunAsync("kv", "put", "color", "red")).Succeeded();
-        Assert.Equal("hotstuff: the value is 'red', not the expected one", (await cluster.TryAsync("kv", "cas", "color", "green", "blue")).FailedWith(1));
-        Assert.Equal("hotstuff: the key's value is not a number", (await cluster.TryAsync("kv", "incr", "color")).FailedWith(1));
+        Assert.Equal("hotstuff: the value is 'red', not the expected one", (await cluster.RunAsync("kv", "cas", "color", "green", "blue")).FailedWith(1));
+        Assert.Equal("hotstuff: the key's value is not a number", (await cluster.RunAsync("kv", "incr", "color")).FailedWith(1));
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [InlineData("--leaders", "round-robin", "shuffled")]
     public async Task Up_rejects_options_that_contradict_the_existing_cluster(string option, string given, string existing)
     {
-        var result = await cluster.TryAsync("up", option, given);
+        var result = await cluster.RunAsync("up", option, given);
 
         Assert.Equal($"hotstuff: {option} is '{given}'; the cluster in {cluster.Path} has {existing}", result.FailedWith(2));
     }
@@ -98,10 +98,10 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_command_that_is_too_long_fails_with_one_line_and_the_cluster_continues()
     {
-        var result = await cluster.TryAsync("kv", "put", "long", new string('x', 70_000));
+        var result = await cluster.RunAsync("kv", "put", "long", new string('x', 70_000));
 
         Assert.Equal("hotstuff: a command has 70006 bytes; allowed: 65536, including key and value", result.FailedWith(2));
-        Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "long")).FailedWith(1));
+        Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "get", "long")).FailedWith(1));
     }
 
     [Theory]
@@ -120,16 +120,16 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task An_unwritable_result_file_is_reported_before_the_command_runs()
     {
-        var result = await cluster.TryAsync("kv", "put", "unwritten", "x", "--json", Path.Combine(cluster.File("genesis.json"), "x.json"));
+        var result = await cluster.RunAsync("kv", "put", "unwritten", "x", "--json", Path.Combine(cluster.File("genesis.json"), "x.json"));
 
         Assert.StartsWith($"hotstuff: --json is '{cluster.File("genesis.json")}", result.FailedWith(2), StringComparison.Ordinal);
-        Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "unwritten")).FailedWith(1));
+        Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "get", "unwritten")).FailedWith(1));
     }
 
     [Fact]
     public async Task A_node_whose_key_is_in_use_says_so()
     {
-        var result = await HotStuffProcess.RunAsync(
+        var result = await Tool.RunAsync(
             "node", "--genesis", cluster.File("genesis.json"), "--key", cluster.File("replica-0.key"), "--data", cluster.File("elsewhere"));
 
         Assert.Contains("another process on this machine uses this key", result.FailedWith(2), StringComparison.Ordinal);
@@ -138,7 +138,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_node_whose_data_directory_is_in_use_says_so()
     {
-        var result = await HotStuffProcess.RunAsync(
+        var result = await Tool.RunAsync(
             "node", "--config", cluster.File("node.conf"), "--genesis", cluster.File("genesis.json"), "--key", CopyOfKey(),
             "--data", Path.Combine(cluster.Path, "data", "replica-0"));
 
@@ -148,7 +148,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_node_whose_port_is_in_use_says_so()
     {
-        var result = await HotStuffProcess.RunAsync(
+        var result = await Tool.RunAsync(
             "node", "--genesis", cluster.File("genesis.json"), "--key", CopyOfKey(), "--data", cluster.File("elsewhere"));
 
         Assert.StartsWith("hotstuff: hotstuff.http.port: ", result.FailedWith(2), StringComparison.Ordinal);
@@ -168,7 +168,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         string[] load = ["bench", "--check", "--duration", "0.5", "--warmup", "0", "--outstanding", "50"];
         for (var i = 0; i < 2; i++)
         {
-            var result = await HotStuffProcess.RunAsync(RunningCluster.Bound, [.. load, "--genesis", cluster.File("genesis.json")]);
+            var result = await Tool.RunAsync(RunningCluster.Bound, [.. load, "--genesis", cluster.File("genesis.json")]);
             Assert.Contains("0 lost, 0 duplicated", result.Succeeded(), StringComparison.Ordinal);
         }
     }

@@ -17,7 +17,7 @@ public sealed class SignerTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var keygen = await HotStuffProcess.RunAsync(
+        var keygen = await Tool.RunAsync(
             "keygen", "--replicas", $"{Replicas}", "--base-port", $"{FreePorts.BasePort()}", "--out", _directory.Path);
         keygen.Succeeded();
         await File.WriteAllTextAsync(_directory.File("node.conf"), PlainClusterUnderTest.Settings);
@@ -85,7 +85,7 @@ public sealed class SignerTests : IAsyncLifetime
 
     private async Task CountAsync(int expected)
     {
-        var counted = await HotStuffProcess.RunAsync(RunningCluster.Bound, "kv", "incr", "count", "1", "--genesis", GenesisFile);
+        var counted = await Tool.RunAsync(RunningCluster.Bound, "kv", "incr", "count", "1", "--genesis", GenesisFile);
         Assert.Equal($"{expected}", counted.Succeeded().Trim());
     }
 

@@ -17,7 +17,7 @@ public sealed class UnprovenEpochTests
         {
             var draft = cluster.File("epoch-1.json");
             (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", draft)).Succeeded();
-            (await HotStuffProcess.RunAsync("epoch", "approve", draft, "--key", cluster.File("replica-0.key"))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", draft, "--key", cluster.File("replica-0.key"))).Succeeded();
             (await cluster.RunAsync("epoch", "submit", draft)).Succeeded();
             using var proxy = new TcpListener(IPAddress.Loopback, 0);
             proxy.Start();
@@ -30,7 +30,7 @@ public sealed class UnprovenEpochTests
                 ["status"], ["evidence"], ["epoch", "status"], ["epoch", "submit", BehindProxy(draft, port, proxy)],
                 ["epoch", "draft", "--batch", "500", "--out", cluster.File("again.json")],
             ];
-            foreach (var outcome in await Task.WhenAll(commands.Select(command => HotStuffProcess.RunAsync([.. command, "--genesis", far]))))
+            foreach (var outcome in await Task.WhenAll(commands.Select(command => Tool.RunAsync([.. command, "--genesis", far]))))
                 Assert.Contains("later epoch than epoch 0", outcome.FailedWith(1), StringComparison.Ordinal);
         }
         finally
