@@ -7,6 +7,24 @@ public sealed class RocksDiskTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    public void No_batch_reuses_a_file_name_and_neither_a_crash_nor_an_abandoned_batch_leaves_a_file()
+    {
+        var folder = Directory.CreateDirectory(_directory.File("live")).FullName;
+        File.WriteAllText(Path.Combine(folder, "batch.new"), "left by version 0.4.0");
+        File.WriteAllText(Path.Combine(folder, "batch-0.new"), "left by a crash");
+        using var live = new RocksDisk(_directory.Path, cacheBytes: 1 << 20).Open("live");
+
+        Assert.NotEqual(FileOfNextBatch(), FileOfNextBatch());
+        Assert.Empty(Directory.GetFiles(folder, "*.new"));
+
+        string FileOfNextBatch()
+        {
+            using var batch = live.Begin([]);
+            return Assert.Single(Directory.GetFiles(folder, "*.new"));
+        }
+    }
+
+    [Fact]
     public void A_state_is_written_and_linked_in_a_directory_whose_name_is_not_ASCII()
     {
         var disk = new RocksDisk(Path.Combine(_directory.Path, "Jürgen 状態"), cacheBytes: 1 << 20);

@@ -46,6 +46,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             Directory.CreateDirectory(PathOf(name));
             RequireSeal(name);
             File.Delete(SealOf(name));
+            RocksEntries.RemoveBatchFiles(PathOf(name));
             DurableFile.FlushDirectory(PathOf(name));
         });
         return Try(() => new RocksEntries(this, name, RocksDb.Open(ForWriting(Options(maxFiles: 256)), PathOf(name))));

@@ -31,6 +31,10 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     private static readonly IngestExternalFileOptions Moved = new IngestExternalFileOptions().SetMoveFiles(true);
     private static readonly EnvOptions SteadyWrites = NewSteadyWrites();
 
+    // Ingestion makes a batch's file a hard link to a live table, and some file systems keep a deleted name while the table is open.
+    // Writing to that name again would destroy the table, so no name is used twice.
+    private static long _batches;
+
     private readonly RocksDisk _disk = disk;
     private readonly RocksDb _database = database;
     private readonly ColumnFamilyOptions _tables = disk.WithTables(new ColumnFamilyOptions());
@@ -46,6 +50,13 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     // A closed handle would crash the process.
     private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
+
+    /// <summary>Removes the batch files that a crash has left. Call it before the database is opened for writing.</summary>
+    public static void RemoveBatchFiles(string directory)
+    {
+        foreach (var file in Directory.GetFiles(directory, "batch*.new"))
+            File.Delete(file);
+    }
 
     public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
     {
@@ -88,7 +99,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
     {
-        var batch = new Batch(this, Path.Combine(_disk.PathOf(name), "batch.new"));
+        var batch = new Batch(this, Path.Combine(_disk.PathOf(name), $"batch-{Interlocked.Increment(ref _batches)}.new"));
         try
         {
             batch.Open(progress);
@@ -303,8 +314,6 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public void Open(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
-            // A crash during ingestion leaves a hard link to a live file at this path. Writing to the link would destroy that file.
-            owner._disk.Change(() => File.Delete(path));
             IntPtr error;
             fixed (byte* file = NativePath(path))
                 Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, (IntPtr)file, out error);
@@ -337,7 +346,11 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             owner.Check(error);
         }
 
-        public void Dispose() => _file.Dispose();
+        public void Dispose()
+        {
+            _file.Dispose();
+            WorkLock.TryCleanUp(() => File.Delete(path));
+        }
 
         private void PutProgress(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
