@@ -5,7 +5,20 @@ namespace HotStuff;
 /// <summary>Recognizes the exceptions of file operations, and names their causes.</summary>
 internal static class FileErrors
 {
+    // Windows translates its messages, so only these codes identify an error there.
+    private const int SharingViolation = unchecked((int)0x80070020);
+    private const int HandleDiskFull = unchecked((int)0x80070027);
+    private const int DiskFull = unchecked((int)0x80070070);
+    private const int FileTooLarge = unchecked((int)0x800700DF);
+
     public static bool Is(Exception problem) => problem is IOException or UnauthorizedAccessException || IsTooLarge(problem);
+
+    /// <summary>Whether another handle has locked the file. The numbers are EWOULDBLOCK on Linux and on macOS.</summary>
+    public static bool IsLocked(IOException problem) => problem.HResult is 11 or 35 or SharingViolation;
+
+    /// <summary>Also recognizes the errors of RocksDB, which have no code, and use the words of Unix on all systems.</summary>
+    public static bool IsDiskFull(Exception problem) =>
+        problem.HResult is DiskFull or HandleDiskFull || problem.Message.Contains("No space left", StringComparison.Ordinal);
 
     /// <summary>One line for an error whose file is unknown. Most of .NET's messages contain the path.</summary>
     public static string Describe(Exception problem) => IsTooLarge(problem)
@@ -28,6 +41,7 @@ internal static class FileErrors
         new($"{path}: cannot {action}: {CauseOf(path, problem)}", problem);
 
     // .NET reports EFBIG as a bad argument.
-    private static bool IsTooLarge(Exception problem) => problem is ArgumentOutOfRangeException { ParamName: "value" }
-        && problem.Message.Contains("too large for the file system", StringComparison.Ordinal);
+    public static bool IsTooLarge(Exception problem) => problem is ArgumentOutOfRangeException { ParamName: "value" }
+        ? problem.Message.Contains("too large for the file system", StringComparison.Ordinal)
+        : problem.HResult == FileTooLarge;
 }

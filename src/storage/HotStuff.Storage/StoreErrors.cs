@@ -90,9 +90,9 @@ internal static class StoreErrors
     public static StoreException Unreadable(string path, Exception e) =>
         Damaged($"The store in {path}", OneLine(e), e);
 
-    private static StoreException? Full(string path, Exception e) => e.Message.Contains("No space left", StringComparison.Ordinal)
+    private static StoreException? Full(string path, Exception e) => FileErrors.IsDiskFull(e)
         ? new($"The disk of {path} is full ({OneLine(e)}): free some space, and try again.", e)
-        : e.Message.Contains("File too large", StringComparison.Ordinal)
+        : FileErrors.IsTooLarge(e) || e.Message.Contains("File too large", StringComparison.Ordinal)
             ? new($"A file in {path} is too large for its file system, or for the limit of ulimit -f.", e)
             : null;
 

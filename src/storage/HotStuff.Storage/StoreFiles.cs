@@ -36,21 +36,26 @@ internal static class StoreFiles
 
     private static void RequireStopped(string directory)
     {
-        // .NET cannot test the lock on macOS. The duplicate of a running store is merely incomplete.
-        if (OperatingSystem.IsMacOS())
-            return;
         try
         {
             // Unlike a reader, a reader that may also write does not wait if the file is a pipe.
             using var file = new FileStream(Path.Combine(directory, LockFile), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            if (file.CanSeek && !TryLock(file))
-                throw new StoreException($"{directory} is in use: stop its node first");
+            // .NET cannot test the lock on macOS. The duplicate of a running store is merely incomplete.
+            if (!OperatingSystem.IsMacOS() && file.CanSeek && !TryLock(file))
+                throw InUse(directory);
+        }
+        catch (IOException e) when (FileErrors.IsLocked(e))
+        {
+            // On Windows, RocksDB locks the file by not sharing it.
+            throw InUse(directory);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // A copy may be read-only, or lack the file.
         }
     }
+
+    private static StoreException InUse(string directory) => new($"{directory} is in use: stop its node first");
 
     [System.Runtime.Versioning.UnsupportedOSPlatform("macos")]
     private static bool TryLock(FileStream file)

@@ -5,12 +5,24 @@ namespace HotStuff.Storage.Tests;
 public sealed class StoreErrorsTests
 {
     [Fact]
+    public void A_store_whose_lock_file_is_not_shared_as_on_Windows_is_in_use()
+    {
+        using var directory = new TemporaryDirectory();
+        using var held = File.OpenHandle(directory.File("LOCK"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
+
+        var problem = Assert.Throws<StoreException>(() => StoreFiles.Duplicate(directory.Path, directory.File("copy"), _ => { }));
+
+        Assert.EndsWith("stop its node first", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_full_disk_is_not_blamed_on_the_setting_or_on_permissions()
     {
         StoreException[] problems =
         [
             StoreErrors.Unopened("data", new RocksDbSharpException("IO error: No space left on device: While appending to file")),
             StoreErrors.Unusable("data", new IOException("No space left on device : 'data'")),
+            StoreErrors.Unusable("data", new IOException("Espace insuffisant sur le disque.", unchecked((int)0x80070070))),
         ];
 
         Assert.All(problems, problem => Assert.StartsWith("The disk of data is full", problem.Message, StringComparison.Ordinal));

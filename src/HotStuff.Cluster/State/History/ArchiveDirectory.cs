@@ -1,4 +1,3 @@
-using HotStuff.Crypto;
 using HotStuff.Storage;
 using Microsoft.Win32.SafeHandles;
 
@@ -34,7 +33,7 @@ internal sealed class ArchiveDirectory : IDisposable
             Directory.CreateDirectory(FullName);
             _lock = File.OpenHandle(Path.Combine(FullName, ".lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException e) when (KeyLock.IsLocked(e))
+        catch (IOException e) when (FileErrors.IsLocked(e))
         {
             throw new StoreException($"the archive in {FullName} is in use by another node: give each node a directory of its own", e);
         }

@@ -56,7 +56,7 @@ public sealed class KeyLock : IDisposable
         {
             return null;
         }
-        catch (IOException e) when (IsLocked(e))
+        catch (IOException e) when (FileErrors.IsLocked(e))
         {
             throw new ConfigurationProblemException(
                 $"{keyFile}: another process on this machine uses this key ({path} is locked): "
@@ -64,7 +64,4 @@ public sealed class KeyLock : IDisposable
                 e);
         }
     }
-
-    // EWOULDBLOCK on Linux and on macOS, ERROR_SHARING_VIOLATION on Windows: .NET has no exception of its own for a locked file.
-    internal static bool IsLocked(IOException e) => e.HResult is 11 or 35 || e.HResult == unchecked((int)0x80070020);
 }
