@@ -15,5 +15,9 @@ internal static class Program
         OperatingCommands.Of());
 #endif
 
-    public static Task<int> Main(string[] arguments) => CommandLine.RunAsync(arguments);
+    public static Task<int> Main(string[] arguments)
+    {
+        StandardStreams.Prepare();
+        return CommandLine.RunAsync(arguments);
+    }
 }

@@ -31,7 +31,7 @@ internal static class OfflineHost
         if (hasChannel)
             ParentPipe.Watch(orphaned);
         var progress = hasChannel
-            ? new WorkProgress(line => Console.Error.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
+            ? new WorkProgress(line => ProgramChannel.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
             : WorkProgress.None;
         try
         {
@@ -40,7 +40,7 @@ internal static class OfflineHost
         }
         catch (Exception problem) when (problem is HotStuffException || FileErrors.Is(problem) || orphaned.IsCancellationRequested)
         {
-            Console.Error.WriteLine((hasChannel ? ProgramChannel.Failure : "") + FileErrors.Describe(problem));
+            ProgramChannel.WriteLine((hasChannel ? ProgramChannel.Failure : "") + FileErrors.Describe(problem));
             Environment.Exit(1);
         }
 

@@ -249,13 +249,13 @@ internal sealed partial class KvCommand : HostCommand
         {
             using var output = Terminal.OpenRawOutput();
             var encoding = Console.Out.Encoding;
-            var end = encoding.GetBytes(Environment.NewLine);
+            var (tab, end) = (encoding.GetBytes("\t"), encoding.GetBytes(Environment.NewLine));
             if (result.Status == KeyValueStatus.Ok)
-                output.Write([.. "ok"u8, .. end]);
+                output.Write([.. encoding.GetBytes("ok"), .. end]);
             if (result.Status == KeyValueStatus.Value)
                 output.Write([.. Bytes(result.Value, keepsLines: true), .. end]);
             foreach (var entry in result.Entries)
-                output.Write([.. Bytes(entry.Key, keepsLines: false), (byte)'\t', .. Bytes(entry.Value, keepsLines: false), .. end]);
+                output.Write([.. Bytes(entry.Key, keepsLines: false), .. tab, .. Bytes(entry.Value, keepsLines: false), .. end]);
             if (!result.HasMore)
                 return;
             var bound = hasReceipt ? "a receipt covers at most --limit entries and 64 KiB"

@@ -15,7 +15,6 @@ internal sealed partial class Pipe(FileStream file) : IDisposable
     private const int GetFlags = 1;
     private const short Readable = 1;
     private const short Writable = 4;
-    private const int WindowsInput = -10;
     private const int WindowsCharacterDevice = 2;
 
     private static readonly int WouldBlock = OperatingSystem.IsMacOS() ? 35 : 11;
@@ -83,7 +82,7 @@ internal sealed partial class Pipe(FileStream file) : IDisposable
 
     // The runtime reuses the number of a closed descriptor. Its own descriptors have the flag FD_CLOEXEC, and inherited ones cannot.
     private static SafeFileHandle Inherited(int descriptor) =>
-        OperatingSystem.IsWindows() ? new SafeFileHandle(GetStdHandle(WindowsInput - descriptor), ownsHandle: false)
+        OperatingSystem.IsWindows() ? new SafeFileHandle(StandardStreams.HandleOf(descriptor), ownsHandle: false)
         : Control(descriptor, GetFlags) == 0 ? new SafeFileHandle(descriptor, ownsHandle: false)
         : throw new IOException("it is closed");
 
@@ -115,10 +114,6 @@ internal sealed partial class Pipe(FileStream file) : IDisposable
     [LibraryImport("libc", EntryPoint = "isatty")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int IsTty(SafeFileHandle handle);
-
-    [LibraryImport("kernel32")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint GetStdHandle(int number);
 
     [LibraryImport("kernel32")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -53,6 +53,7 @@ internal sealed class ServiceProgram
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         start.Environment[ProgramChannel.Variable] = "1";
         start.RedirectStandardInput = true;
+        start.StandardErrorEncoding = StandardStreams.Utf8;
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
         var (output, errors) = (ReadAsync(process.StandardOutput, cancellation), ReadAsync(process.StandardError, cancellation));

@@ -41,5 +41,8 @@ internal static class Executable
         RedirectStandardInput = true,
         RedirectStandardOutput = true,
         RedirectStandardError = true,
+        StandardInputEncoding = StandardStreams.Utf8,
+        StandardOutputEncoding = StandardStreams.Utf8,
+        StandardErrorEncoding = StandardStreams.Utf8,
     };
 }
