@@ -71,6 +71,7 @@ public sealed class CommandSecurity : IDisposable
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
+                AllowRenegotiation = false,
                 ClientCertificateContext = _own?.Current,
                 CertificateChainPolicy = Policy(),
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,

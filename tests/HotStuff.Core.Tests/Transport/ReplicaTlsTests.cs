@@ -1,5 +1,6 @@
 using System.IO.Pipes;
 using System.Net.Security;
+using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -23,37 +24,71 @@ public sealed class ReplicaTlsTests
         await using var pair = await Pair.MeetAsync(caller, ContextOf(Chain, 2), replica, ContextOf(Chain, 1));
 
         Assert.Equal((Expected, new ReplicaId(2)), (caller.Replica, replica.Replica));
-        Assert.Equal(SslProtocols.Tls13, pair.Caller.SslProtocol);
         await pair.Caller.WriteAsync(new byte[] { 1, 2, 3 });
         var read = new byte[3];
         await pair.Replica.ReadExactlyAsync(read);
         Assert.Equal([1, 2, 3], read);
     }
 
+    [Fact]
+    public async Task Replicas_use_the_latest_TLS_version_of_the_platform()
+    {
+        var (near, far) = await Pair.ConnectAsync();
+        await using var usual = new Pair(new SslStream(far), new SslStream(near));
+        await Task.WhenAll(
+            usual.Caller.AuthenticateAsClientAsync(CallerWith(SslProtocols.None, own: null)),
+            usual.Replica.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificateContext = ContextOf(Chain, 1) }));
+
+        await using var pair = await Pair.MeetAsync(Check(Expected), ContextOf(Chain, 2), Check(), ContextOf(Chain, 1));
+
+        Assert.Equal(usual.Caller.SslProtocol, pair.Caller.SslProtocol);
+    }
+
     /// <summary>.NET on macOS and on older Windows supports only TLS 1.2.</summary>
     [Fact]
-    public async Task A_TLS_1_2_caller_is_accepted_as_a_client_and_not_as_a_replica()
+    public async Task A_TLS_1_2_caller_is_accepted_as_a_client_and_needs_its_certificate_as_a_replica()
     {
-        Assert.Equal(SslProtocols.Tls12, await SpeakAsync(null));
-        await Assert.ThrowsAnyAsync<Exception>(() => SpeakAsync(Check()));
+        var replica = Check();
 
-        static async Task<SslProtocols> SpeakAsync(CertificateCheck? replica)
+        await AcceptAsync(CallerWith(SslProtocols.Tls12, own: null), check: null);
+        await AcceptAsync(CallerWith(SslProtocols.Tls12, ContextOf(Chain, 2)), replica);
+
+        Assert.Equal(new ReplicaId(2), replica.Replica);
+        foreach (var wrong in new[] { null, ContextOf(OtherChain, 2) })
+            await Assert.ThrowsAsync<AuthenticationException>(() => AcceptAsync(CallerWith(SslProtocols.Tls12, wrong), Check()));
+    }
+
+    [PlatformFact(Needs.Linux)]
+    [SupportedOSPlatform("linux")]
+    public async Task A_replica_without_authenticated_encryption_is_refused()
+    {
+        var caller = CallerWith(SslProtocols.Tls12, ContextOf(Chain, 2));
+        caller.CipherSuitesPolicy = new CipherSuitesPolicy([TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256]);
+
+        await Assert.ThrowsAsync<AuthenticationException>(() => AcceptAsync(caller, Check()));
+    }
+
+    [PlatformFact(Needs.Linux)]
+    [SupportedOSPlatform("linux")]
+    public async Task A_caller_refuses_to_renegotiate()
+    {
+        var (near, far) = await Pair.ConnectAsync();
+        await using var server = new SslStream(near);
+        var accepting = server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
         {
-            var (near, far) = await Pair.ConnectAsync();
-            await using var secured = new SslStream(far);
-            var accepting = ReplicaTls.AcceptAsync(near, ContextOf(Chain, 1), replica, default);
-            var check = Check(expected: Expected);
-            var options = new SslClientAuthenticationOptions
-            {
-                TargetHost = "replica",
-                EnabledSslProtocols = SslProtocols.Tls12,
-                RemoteCertificateValidationCallback = check.Check,
-            };
-            await Task.WhenAll(secured.AuthenticateAsClientAsync(options), accepting);
-            await using var accepted = await accepting;
-            Assert.Equal(Expected, check.Replica);
-            return secured.SslProtocol;
-        }
+            ServerCertificateContext = ContextOf(Chain, 1),
+            EnabledSslProtocols = SslProtocols.Tls12,
+            AllowRenegotiation = true,
+            RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
+                shown is null || Check().Check(sender, shown, chain, errors),
+        });
+        await using var caller = await ReplicaTls.ConnectAsync(far, Check(Expected), ContextOf(Chain, 2), default);
+        await accepting;
+
+        var reading = caller.ReadAsync(new byte[1]).AsTask();
+        var first = await Task.WhenAny(reading, server.NegotiateClientCertificateAsync()).WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.True(first.IsFaulted);
     }
 
     [Fact]
@@ -142,6 +177,23 @@ public sealed class ReplicaTlsTests
         Assert.NotSame(second, third);
         time.Advance(SelfMadeCertificate.Lifetime);
         Assert.NotSame(third, own.Current);
+    }
+
+    private static SslClientAuthenticationOptions CallerWith(SslProtocols versions, SslStreamCertificateContext? own) => new()
+    {
+        TargetHost = "replica",
+        EnabledSslProtocols = versions,
+        ClientCertificateContext = own,
+        RemoteCertificateValidationCallback = Check(Expected).Check,
+    };
+
+    private static async Task AcceptAsync(SslClientAuthenticationOptions caller, CertificateCheck? check)
+    {
+        var (near, far) = await Pair.ConnectAsync();
+        await using var secured = new SslStream(far);
+        var calling = secured.AuthenticateAsClientAsync(caller);
+        await using var accepted = await ReplicaTls.AcceptAsync(near, ContextOf(Chain, 1), check, default);
+        await calling;
     }
 
     private static async Task<string?> RefusalOfAsync(SslStreamCertificateContext shown)
