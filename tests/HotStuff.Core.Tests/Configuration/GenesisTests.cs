@@ -17,6 +17,10 @@ public sealed class GenesisTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    public void The_text_that_a_key_ceremony_hashes_has_the_same_line_ends_on_every_system() =>
+        Assert.Equal("{\n  \"a\": 1\n}\n"u8.ToArray(), GenesisFile.ToBytes(new() { ["a"] = 1 }));
+
+    [Fact]
     public void A_genesis_file_reads_back_as_it_was_written()
     {
         _genesis.Save(FilePath);

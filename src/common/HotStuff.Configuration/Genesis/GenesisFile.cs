@@ -27,8 +27,9 @@ internal static class GenesisFile
     private const string Addresses = "addresses";
     private const int MaxAddresses = 4 * Committee.MaxSize;
 
+    // A key ceremony hashes this text, so its line ends must not be those of the operating system.
     private static readonly JsonSerializerOptions Indented =
-        new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static byte[] Encode(Genesis genesis)
     {
