@@ -31,12 +31,11 @@ internal static class DurableFile
     }
 
     /// <summary>Writes and fsyncs a file, and deletes it if that fails. The caller fsyncs the directory.</summary>
-    public static void Write(string path, ReadOnlySpan<byte> content, FileMode mode, UnixFileMode? permissions = null)
+    public static void Write(string path, ReadOnlySpan<byte> content, FileMode mode, bool isPrivate = false)
     {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = permissions;
-        using var file = new FileStream(path, options);
+        using var file = isPrivate
+            ? PrivateFiles.Open(path, mode, FileShare.None, bufferSize: 0)
+            : new FileStream(path, mode, FileAccess.Write, FileShare.None, bufferSize: 0);
         try
         {
             file.Write(content);

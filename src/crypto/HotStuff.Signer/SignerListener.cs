@@ -8,7 +8,6 @@ namespace HotStuff.Signer;
 /// <summary>Listens for nodes at a signer process's address.</summary>
 internal sealed class SignerListener : IDisposable
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const int Backlog = 128;
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
 
@@ -92,8 +91,7 @@ internal sealed class SignerListener : IDisposable
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
         // No race: connections are impossible before Listen.
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(path, OwnerOnly);
+        PrivateFiles.RestrictFile(path);
         socket.Listen(Backlog);
         return socket;
     }

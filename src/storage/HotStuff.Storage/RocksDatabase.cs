@@ -43,8 +43,9 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         path = System.IO.Path.GetFullPath(path);
         try
         {
-            Directory.CreateDirectory(path);
-            RestrictToOwner(path);
+            // Client data is not encrypted.
+            PrivateFiles.CreateDirectory(path);
+            PrivateFiles.RestrictDirectory(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -213,22 +214,6 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         finally
         {
             _open.ExitWriteLock();
-        }
-    }
-
-    /// <summary>Restricts access to the owner, because client data is unencrypted.</summary>
-    private static void RestrictToOwner(string path)
-    {
-        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        if (OperatingSystem.IsWindows() || File.GetUnixFileMode(path) == OwnerOnly)
-            return;
-        try
-        {
-            File.SetUnixFileMode(path, OwnerOnly);
-        }
-        catch (UnauthorizedAccessException)
-        {
-            // Another user's directory, such as a shared volume, keeps its mode.
         }
     }
 

@@ -3,12 +3,11 @@ namespace HotStuff.Configuration;
 /// <summary>Reads and writes small files, with one-line errors.</summary>
 internal static class ConfigurationFile
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>Reads a file and converts it to UTF-8. Enforces <paramref name="maxBytes"/> regardless of the reported length.</summary>
     public static ReadOnlyMemory<byte> Read(string path, int maxBytes, bool secret = false) => Try(path, "read", () =>
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read);
+        // Access lists are not checked: up to version 0.4.0, keys on Windows inherited theirs, and those keys must still load.
         if (secret && !OperatingSystem.IsWindows())
             RefuseOthers(path, File.GetUnixFileMode(file.SafeFileHandle));
 
@@ -42,7 +41,7 @@ internal static class ConfigurationFile
             WriteInto(path, content);
     });
 
-    /// <summary>Creates a file with mode 0600. Never overwrites.</summary>
+    /// <summary>Creates a private file. Never overwrites.</summary>
     public static void CreateSecret(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
         RequireNew(path);
@@ -105,7 +104,8 @@ internal static class ConfigurationFile
 
         var begun = $"{copy}.tmp";
         File.Delete(begun);
-        WriteSecret(begun, content, OperatingSystem.IsWindows() ? OwnerOnly : File.GetUnixFileMode(path));
+        WriteSecret(begun, content);
+        CopyMode(path, begun);
         File.Move(begun, copy);
         FlushName(copy);
     }
@@ -164,12 +164,12 @@ internal static class ConfigurationFile
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
 
-    private static void WriteSecret(string path, ReadOnlyMemory<byte> content, UnixFileMode mode = OwnerOnly) =>
-        DurableFile.Write(path, content.Span, FileMode.CreateNew, mode);
+    private static void WriteSecret(string path, ReadOnlyMemory<byte> content) =>
+        DurableFile.Write(path, content.Span, FileMode.CreateNew, isPrivate: true);
 
     /// <summary>Allows group read on root-owned files, as PostgreSQL does: Kubernetes and systemd mount secrets that way.</summary>
     private static UnixFileMode AllowedMode(string path) =>
-        !Environment.IsPrivilegedProcess && FileStatus.IsOfRoot(path) ? OwnerOnly | UnixFileMode.GroupRead : OwnerOnly;
+        PrivateFiles.OwnerOnly | (!Environment.IsPrivilegedProcess && FileStatus.IsOfRoot(path) ? UnixFileMode.GroupRead : default);
 
     private static void RefuseOthers(string path, UnixFileMode mode)
     {

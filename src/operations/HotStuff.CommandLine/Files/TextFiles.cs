@@ -13,12 +13,4 @@ internal static class TextFiles
 
     /// <summary>Writes a file that only its owner can read.</summary>
     public static void CreateSecret(string path, string text) => ConfigurationFile.CreateSecret(path, Encoding.UTF8.GetBytes(text));
-
-    /// <summary>Creates a directory that only its owner can access.</summary>
-    public static string MakeSecretFolder(string path)
-    {
-        if (OperatingSystem.IsWindows())
-            return Directory.CreateDirectory(path).FullName;
-        return Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute).FullName;
-    }
 }

@@ -67,14 +67,6 @@ internal sealed class NewFile : IDisposable
         });
     }
 
-    public static FileStream OpenPrivate(string path, FileMode mode, FileShare share = FileShare.Read)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = share, BufferSize = 64 * 1024 };
-        if (!OperatingSystem.IsWindows() && mode != FileMode.Open)
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new FileStream(path, options);
-    }
-
     public static void Flush(FileStream file)
     {
         file.Flush();

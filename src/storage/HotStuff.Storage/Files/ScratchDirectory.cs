@@ -27,10 +27,7 @@ internal sealed class ScratchDirectory : IDisposable
     {
         try
         {
-            if (OperatingSystem.IsWindows())
-                Directory.CreateDirectory(path);
-            else
-                Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            PrivateFiles.CreateDirectory(path);
             var held = WorkLock.Take(LockOf(path), FileMode.CreateNew);
             // See WorkLock.IsJustCreated. A length needs no free space.
             WorkLock.TryCleanUp(() => held.SetLength(1));

@@ -10,7 +10,7 @@ internal static class WorkLock
 
     /// <summary>Opens a private file and locks it. Its holder can still rename and delete it.</summary>
     public static FileStream Take(string path, FileMode mode) =>
-        NewFile.OpenPrivate(path, mode, OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None);
+        PrivateFiles.Open(path, mode, OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None);
 
     /// <summary>Null if the file is missing, in use or another user's, or if its file system has no locks.</summary>
     public static FileStream? TakeAbandoned(string path)

@@ -78,8 +78,8 @@ internal sealed class ProvisionCommand : HostCommand
 
         // The directory gets its final name only when it is complete.
         using var scratch = ScratchDirectory.In(Path.GetDirectoryName(Path.GetFullPath(directory))!);
-        var unfinished = TextFiles.MakeSecretFolder(scratch.PathOf("files"));
-        var desk = TextFiles.MakeSecretFolder(Path.Combine(unfinished, Deployment.Operator));
+        var unfinished = PrivateFiles.CreateDirectory(scratch.PathOf("files"));
+        var desk = PrivateFiles.CreateDirectory(Path.Combine(unfinished, Deployment.Operator));
         using var authority = own is not null ? own.LoadAuthority()
             : arguments.GetValue(_open) ? null
             : ClientKey.Create(Path.Combine(desk, MemberCreateCommand.AuthorityFile));

@@ -91,7 +91,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     public void Write(string parent, ReplicaKeys keys, CertificateIssuer issuer, int days, string httpToken)
     {
-        var node = TextFiles.MakeSecretFolder(Path.Combine(parent, Name, Node));
+        var node = PrivateFiles.CreateDirectory(Path.Combine(parent, Name, Node));
         genesis.Save(Path.Combine(node, "genesis.json"));
         Epoch?.Save(Path.Combine(node, EpochFileName!));
         var backupKey = BackupVolume is null ? null : BackupJob.Write(node, this, FolderOn(BackupVolume));
@@ -105,7 +105,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
             return;
         }
 
-        var signer = TextFiles.MakeSecretFolder(Path.Combine(parent, Name, Signer));
+        var signer = PrivateFiles.CreateDirectory(Path.Combine(parent, Name, Signer));
         genesis.Save(Path.Combine(signer, "genesis.json"));
         ReplicaKeyFile.Save(Path.Combine(signer, KeyFile), keys);
         TextFiles.Create(Path.Combine(signer, SignerOptions), $"--key {KeyFile} --listen {SignerAddress} --token-file {SignerToken}\n");
