@@ -8,7 +8,7 @@ namespace HotStuff.Analyzers;
 /// "Determinism").
 /// </summary>
 /// <remarks>
-/// Programs of data format 3 were written without these rules. So TreatWarningsAsErrors must not apply to them: see
+/// Released programs were written without these rules. So TreatWarningsAsErrors must not apply to them: see
 /// <see cref="DeterminismAnalyzer"/> and HotStuff.Typed.targets.
 /// </remarks>
 internal static class PlatformRules
@@ -27,7 +27,16 @@ internal static class PlatformRules
     public static readonly DiagnosticDescriptor HashOrder = Rules.Rule(
         9, "Hash order", "depends on hash codes, which differ between processes: sort by the element or key, or use a sorted collection");
 
-    public static readonly DiagnosticDescriptor[] All = [Vectors, Unicode, Timeout, HashOrder];
+    public static readonly DiagnosticDescriptor LineEnds = Rules.Rule(
+        10, "Line ends", "has other line ends on Windows: write \"\\n\", set it as the writer's NewLine, or use compact JSON");
+
+    public static readonly DiagnosticDescriptor Host = Rules.Rule(
+        11, "Operating system", "depends on the operating system: use plain string operations, or let the client compute the value");
+
+    public static readonly DiagnosticDescriptor Processor = Rules.Rule(
+        12, "Processor arithmetic", "may differ between processors, such as x64 and arm64: use decimal or integers");
+
+    public static readonly DiagnosticDescriptor[] All = [Vectors, Unicode, Timeout, HashOrder, LineEnds, Host, Processor];
 
     private static readonly string[] SortedTypes =
         ["SortedSet", "SortedDictionary", "SortedList", "ImmutableSortedSet", "ImmutableSortedDictionary"];
@@ -40,6 +49,9 @@ internal static class PlatformRules
         _ when (DefaultOrderOfStrings(operation) ?? UseOfUnicode(operation)) is { } name => (Unicode, name),
         _ when RegexWithTimeout(operation) is { } name => (Timeout, name),
         IInvocationOperation call when UseOfHashOrder(call) is { } name => (HashOrder, name),
+        _ when LineEndRule.Check(operation) is { } name => (LineEnds, name),
+        _ when OperatingSystemRule.Check(operation) is { } name => (Host, name),
+        _ when ProcessorRule.Check(operation) is { } name => (Processor, name),
         _ => null,
     };
 

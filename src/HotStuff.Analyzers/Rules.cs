@@ -24,7 +24,7 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor[] All = [Clock, Random, Outside, Machine, Mutable];
 
-    private static readonly string[] InexactFunctions =
+    public static readonly string[] InexactFunctions =
     [
         "Sin", "Cos", "Tan", "Asin", "Acos", "Atan", "Atan2", "Sinh", "Cosh", "Tanh", "Asinh", "Acosh", "Atanh", "SinCos", "Exp", "Log",
         "Log2", "Log10", "Pow", "Cbrt", "ReciprocalEstimate", "ReciprocalSqrtEstimate",
@@ -71,8 +71,7 @@ internal static class Rules
             (Machine, $"The text of a {hole.Expression.Type!.Name}"),
         IAssignmentOperation assignment when Forgotten(assignment.Target) is { } name => (Mutable, name),
         IIncrementOrDecrementOperation step when Forgotten(step.Target) is { } name => (Mutable, name),
-        _ when MemberOf(operation) is { ContainingType: { } type } member && Of(type, member.Name) is { } rule =>
-            (rule, member.Name == ".ctor" ? type.Name : $"{type.Name}.{member.Name}"),
+        _ when MemberOf(operation) is { ContainingType: { } type } member && Of(type, member.Name) is { } rule => (rule, NameOf(member)),
         _ => null,
     };
 
@@ -112,6 +111,9 @@ internal static class Rules
             .Select(part => MutablePartOf(part, seen))
             .FirstOrDefault(part => part is not null);
     }
+
+    public static string NameOf(ISymbol member) =>
+        member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType.Name}.{member.Name}";
 
     public static string NamespaceOf(ITypeSymbol type) => type.ContainingNamespace?.ToDisplayString() ?? "";
 
