@@ -1,4 +1,4 @@
-# Four replicas on one machine, with their web APIs on the ports 5000 to 5003 and their metrics on 5080 to 5083: docker compose up --build
+# Four replicas on one machine, with their web APIs on the ports 5100 to 5103 and their metrics on 5080 to 5083: docker compose up --build
 # "docker compose down -v" removes keys and data. In production each replica has a machine of its own.
 
 x-build: &build
@@ -48,19 +48,19 @@ services:
     entrypoint: ["hotstuff", "pbm"]
   replica-0:
     <<: *replica
-    ports: ["127.0.0.1:5000:5000", "127.0.0.1:5080:8080"]
+    ports: ["127.0.0.1:5100:5000", "127.0.0.1:5080:8080"]
     volumes: ["key-0:/keys", "data-0:/data"]
   replica-1:
     <<: *replica
-    ports: ["127.0.0.1:5001:5000", "127.0.0.1:5081:8080"]
+    ports: ["127.0.0.1:5101:5000", "127.0.0.1:5081:8080"]
     volumes: ["key-1:/keys", "data-1:/data"]
   replica-2:
     <<: *replica
-    ports: ["127.0.0.1:5002:5000", "127.0.0.1:5082:8080"]
+    ports: ["127.0.0.1:5102:5000", "127.0.0.1:5082:8080"]
     volumes: ["key-2:/keys", "data-2:/data"]
   replica-3:
     <<: *replica
-    ports: ["127.0.0.1:5003:5000", "127.0.0.1:5083:8080"]
+    ports: ["127.0.0.1:5103:5000", "127.0.0.1:5083:8080"]
     volumes: ["key-3:/keys", "data-3:/data"]
 
 volumes:
