@@ -38,6 +38,8 @@ public static class ConsensusSystem
 
     internal const string DiskExecutorDispatcher = "hotstuff.disk-executor-dispatcher";
 
+    private const string BlockingExecutor = "\"HotStuff.Cluster.PoolRunsExecutor, HotStuff.Network\"";
+
     /// <summary>The mailbox of actors that peers and clients can fill, see <see cref="ConsensusMailbox"/>.</summary>
     public const string Mailbox = "hotstuff.consensus-mailbox";
 
@@ -165,7 +167,7 @@ public static class ConsensusSystem
               place-delays = [{{(places.Length == 0 ? "" : string.Join(", ", places[self.Replica.Index % places.Length]))}}]
             }
             hotstuff.max-queued-bytes = {{settings.Consensus.MaxQueuedBytes}}b
-            {{(settings.Signer.Address is null ? "" : $"{ConsensusDispatcher}.executor = default-executor")}}
+            {{(settings.Signer.Address is null ? "" : $"{ConsensusDispatcher}.executor = {BlockingExecutor}")}}
             {{Mailbox}} {
               max-peer-messages = {{settings.Consensus.MailboxPeerMessages}}
               max-peer-bytes = {{settings.Consensus.MailboxPeerBytes}}

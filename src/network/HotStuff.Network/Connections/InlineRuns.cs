@@ -51,7 +51,7 @@ internal sealed class InlineRuns(int maxRuns)
         if (_ofReader is { _takesLast: true } reader)
             reader._last.Enqueue(run);
         else
-            HostRuntime.Default.Queue(run);
+            BlockingWork.Shared.Queue(run);
     }
 
     public static void RunOnCaller(IRunnable run)
@@ -75,8 +75,10 @@ internal sealed class InlineRuns(int maxRuns)
         {
             _isRunning = false;
             // Queued actor runs must still execute, even after an unexpected exception.
-            while (TryTake(out var run))
+            while (_waiting.TryDequeue(out var run))
                 HostRuntime.Default.Queue(run);
+            while (_last.TryDequeue(out var run))
+                BlockingWork.Shared.Queue(run);
         }
     }
 

@@ -44,7 +44,7 @@ public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites p
     public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnReader);
 }
 
-/// <summary>Runs actors on the pool, except for actor runs that <see cref="InlineRuns.TellLast"/> causes.</summary>
+/// <summary>Runs actors as <see cref="BlockingWork"/>, except for actor runs that <see cref="InlineRuns.TellLast"/> causes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)

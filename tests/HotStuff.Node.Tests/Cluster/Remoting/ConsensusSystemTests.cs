@@ -208,6 +208,22 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
         Assert.Equal("here", await echo.Ask<string>("here", TimeSpan.FromSeconds(10)));
     }
 
+    [Theory]
+    [InlineData(ConsensusSystem.WriterDispatcher, "")]
+    [InlineData(ConsensusSystem.ExecutorDispatcher, "")]
+    [InlineData(ConsensusSystem.ConsensusDispatcher, "hotstuff.signer.address = \"unix:signer.sock\"")]
+    public async Task Actors_that_block_do_not_take_all_threads_of_the_pool(string dispatcher, string settings)
+    {
+        var system = Start(0, settings).System;
+        var leftPool = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ThreadPool.GetMinThreads(out var threads, out _);
+
+        for (var i = 0; i < threads; i++)
+            system.ActorOf(Props.Create(() => new PoolBlocker(leftPool)).WithDispatcher(dispatcher)).Tell("block");
+
+        await leftPool.Task.WaitAsync(TimeSpan.FromSeconds(10));
+    }
+
     private NodeSettings Settings(string akka = "") =>
         NodeSettings.From(ConfigurationFactory.ParseString($"hotstuff.transport = {transport}\n{akka}").WithFallback(NodeConfiguration.Reference));
 
@@ -221,12 +237,23 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
         });
     }
 
-    private Node Start(int replica)
+    private Node Start(int replica, string settings = "")
     {
         var self = _replicas[replica];
-        var system = ConsensusSystem.Start(Settings(), self, [_replicas[1 - replica]], Samples.Limits, []);
+        var system = ConsensusSystem.Start(Settings(settings), self, [_replicas[1 - replica]], Samples.Limits, []);
         _systems.Add(system);
         return new Node(system, self);
+    }
+
+    private sealed class PoolBlocker(TaskCompletionSource leftPool) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (Thread.CurrentThread.IsThreadPoolThread)
+                leftPool.Task.Wait(TimeSpan.FromSeconds(10));
+            else
+                leftPool.TrySetResult();
+        }
     }
 
     private sealed class Node

@@ -1,0 +1,50 @@
+namespace HotStuff.Network.Tests;
+
+public sealed class BlockingWorkTests
+{
+    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    [InlineData(32, 3)]
+    public async Task Blocked_jobs_all_run_at_once_and_leave_one_thread_of_the_pool_free(int poolThreads, int expectedOnPool)
+    {
+        var work = new BlockingWork(() => poolThreads);
+        var release = new TaskCompletionSource();
+
+        var ranOnPool = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RunsOnPoolAsync(work, release.Task)));
+        release.SetResult();
+
+        Assert.Equal(expectedOnPool, ranOnPool.Count(isOnPool => isOnPool));
+    }
+
+    [Fact]
+    public async Task The_pool_is_used_again_when_its_job_has_ended()
+    {
+        var work = new BlockingWork(() => 2);
+        var release = new TaskCompletionSource();
+        Assert.True(await RunsOnPoolAsync(work, release.Task));
+        Assert.False(await RunsOnPoolAsync(work, release.Task));
+
+        release.SetResult();
+
+        await Eventually.Holds(() => RunsOnPoolAsync(work, release.Task));
+    }
+
+    private static Task<bool> RunsOnPoolAsync(BlockingWork work, Task release)
+    {
+        var started = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        work.Queue(new Job(started, release));
+        return started.Task.WaitAsync(Bound);
+    }
+
+    private sealed class Job(TaskCompletionSource<bool> started, Task release) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            started.SetResult(Thread.CurrentThread.IsThreadPoolThread);
+            release.Wait(2 * Bound);
+        }
+    }
+}
