@@ -24,10 +24,10 @@ internal static partial class CpuAffinity
         if (Allowed() is not { } all)
             return Process.Start(process);
 
-        // Tell the replica the real number of CPUs, because .NET behaves differently if it sees only one.
-        process.Environment.TryAdd("DOTNET_PROCESSOR_COUNT", $"{Environment.ProcessorCount}");
+        var share = ShareOf(all, index, replicas);
+        process.Environment.TryAdd("DOTNET_PROCESSOR_COUNT", $"{ProcessorCountFor(share, Environment.ProcessorCount)}");
         // Pin this thread for a moment, because a child inherits the affinity of the thread that starts it.
-        SetAffinity(0, (nuint)all.Length, ShareOf(all, index, replicas));
+        SetAffinity(0, (nuint)all.Length, share);
         try
         {
             return Process.Start(process);
@@ -52,6 +52,12 @@ internal static partial class CpuAffinity
 
         return share;
     }
+
+    /// <summary>
+    /// The number of CPUs for which a replica sizes its threads: its share, but two if the machine has them, because .NET behaves
+    /// differently if it sees only one.
+    /// </summary>
+    public static int ProcessorCountFor(byte[] share, int available) => Math.Min(available, Math.Max(2, ProcessorsIn(share).Count));
 
     /// <summary>
     /// Measures how many of the CPUs available to this process are kept busy by other programs; 0 where replicas are not pinned.

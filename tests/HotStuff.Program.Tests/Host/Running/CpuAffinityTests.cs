@@ -18,6 +18,14 @@ public class CpuAffinityTests
     }
 
     [Theory]
+    [InlineData(0b1, 1, 1)]
+    [InlineData(0b1, 2, 2)]
+    [InlineData(0b1111_1111, 32, 8)]
+    [InlineData(0b1111_1111, 3, 3)]
+    public void A_replica_sizes_its_threads_for_its_share_of_the_CPUs(byte share, int available, int expected) =>
+        Assert.Equal(expected, CpuAffinity.ProcessorCountFor([share], available));
+
+    [Theory]
     [InlineData(0b01, 1.23)]
     [InlineData(0b10, 4.56)]
     [InlineData(0b11, 5.79)]
