@@ -1,16 +1,29 @@
 # One image for every role: replica, seed, key generation and operator commands.
 # The compiler runs on the build machine's platform, whatever the target platform is.
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+WORKDIR /source
+
+# Only the files that a restore reads, so that its layer stays cached when a source file changes.
+FROM sdk AS projects
+COPY . .
+RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -name global.json ! -iname nuget.config -delete \
+    && find . -type d -empty -delete
+
+FROM sdk AS build
 # The builder sets this argument. A default value here would override it.
 ARG TARGETARCH
-WORKDIR /source
+# Benchmarks, fault injection and the simulator are left out. To include them: --build-arg LABORATORY=true
+ARG LABORATORY=false
+# Precompiled together with its own runtime, the program starts faster, but the build takes minutes longer.
+ARG SELF_CONTAINED=true
+ENV BUILD_OPTIONS="-p:Laboratory=$LABORATORY -p:SelfContained=$SELF_CONTAINED -p:DebugType=none"
+COPY --from=projects /source .
+# Build for one platform, to leave out the native libraries of the others.
+RUN dotnet restore src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS
 COPY . .
 # The build context has the commit id but no tags, so pass the version of a release: --build-arg MinVerVersionOverride=1.2.3
 ARG MinVerVersionOverride
-# Benchmarks, fault injection and the simulator are left out. To include them: --build-arg LABORATORY=true
-ARG LABORATORY=false
-# Publish for one platform, to leave out the native libraries of the others. With its own runtime, the program starts faster.
-RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=$LABORATORY -a ${TARGETARCH:-$(dpkg --print-architecture)} --self-contained -p:DebugType=none -o /app
+RUN dotnet publish src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS -c Release --no-restore -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app

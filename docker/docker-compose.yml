@@ -59,6 +59,9 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
+      # Uses the runtime of the base image, which saves minutes of precompilation.
+      args:
+        SELF_CONTAINED: "false"
     user: root
     healthcheck:
       disable: true
@@ -132,6 +135,7 @@ services:
       dockerfile: docker/Dockerfile
       args:
         LABORATORY: "true"
+        SELF_CONTAINED: "false"
     profiles: ["load"]
     depends_on: ["replica-0", "replica-1", "replica-2", "replica-3"]
     healthcheck:

@@ -1,15 +1,27 @@
+# Precompiled together with its own runtime, the program starts faster, but the build takes minutes longer.
+ARG SELF_CONTAINED=true
+
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
 # The folder with the packages of HotStuff.Akka, which compose.yaml names.
 COPY --from=packages . /packages
 RUN dotnet nuget add source /packages
+WORKDIR /source
 
 FROM sdk AS build-tool
 RUN dotnet tool install hotstuff --version VERSION --source /packages --tool-path /tools
 
+# Only the files that a restore reads, so that its layer stays cached when a source file changes.
+FROM sdk AS projects
+COPY . .
+RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -name global.json ! -iname nuget.config -delete \
+    && find . -type d -empty -delete
+
 FROM sdk AS build
-COPY . /source
-# Precompiling the program with its runtime takes minutes. While you develop, add -p:PublishReadyToRun=false.
-RUN dotnet publish /source/Auctions -c Release --use-current-runtime --self-contained -o /app
+ARG SELF_CONTAINED
+COPY --from=projects /source .
+RUN dotnet restore Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAINED
+COPY . .
+RUN dotnet publish Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAINED -c Release --no-restore -o /app
 
 # The command line, for keygen and status. The service's image does not contain it.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
@@ -17,7 +29,10 @@ COPY --from=build-tool /tools /tools
 ENV PATH="$PATH:/tools"
 ENTRYPOINT ["hotstuff"]
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0 AS self-contained-true
+FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS self-contained-false
+
+FROM self-contained-$SELF_CONTAINED
 COPY --from=build /app /app
 RUN mkdir /data /keys && chown app:app /data /keys
 USER app

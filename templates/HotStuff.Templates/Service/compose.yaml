@@ -3,6 +3,9 @@
 
 x-build: &build
   context: .
+  # Uses the runtime of the base image, which saves minutes of precompilation.
+  args:
+    SELF_CONTAINED: "false"
   additional_contexts:
     packages: ${HOTSTUFF_PACKAGES:-../packages}
 
