@@ -52,7 +52,7 @@ build_ledger() {
   local source=$programs/source version
   if [ ! -d "$programs/$1" ]; then
     rm -f "$source"/*.cs
-    cp samples/Settlement/*.cs "$source"
+    cp samples/Settlement/*.cs src/HotStuff.Host/RuntimeSettings.* "$source"
     cp "$parts/Settlement.proj" "$source/Settlement.csproj"
     for ((version = 3; version <= $2; version++)); do
       add_version "$source" "$version"

@@ -18,7 +18,7 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
     // The smallest number of replicas that send each other every kind of message.
     private const int Replicas = 4;
 
-    // .NET optimizes a method after 512 calls (HotStuff.Cluster.targets), and a leader's methods run once for each block.
+    // .NET optimizes a method after 30 calls, or 512 with RuntimeSettings.props, and a leader's methods run once for each block.
     private const int Blocks = 600;
 
     // Several submitters make batches overlap. Blocks of more than 16 commands take a different code path than a single command.

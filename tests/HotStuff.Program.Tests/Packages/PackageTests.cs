@@ -1,5 +1,4 @@
 using System.Reflection.PortableExecutable;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -86,7 +85,12 @@ public sealed partial class PackageTests(PackageFolder folder)
     }
 
     [Fact]
-    public async Task The_program_of_the_readme_runs_a_replica_with_its_runtime_settings()
+    public void The_only_build_file_that_a_package_imports_into_a_project_is_that_of_the_analyzer() => Assert.Equal(
+        ["buildTransitive/HotStuff.Typed.targets"],
+        folder.Packages.SelectMany(folder.FilesOf).Where(file => file.StartsWith("build", StringComparison.Ordinal)));
+
+    [Fact]
+    public async Task The_program_of_the_readme_runs_a_replica_with_the_default_runtime_settings()
     {
         var project = Directory.CreateDirectory(Path.Combine(folder.UserFolder, "application")).FullName;
         await File.WriteAllTextAsync(Path.Combine(project, "Application.csproj"), $"""
@@ -95,29 +99,23 @@ public sealed partial class PackageTests(PackageFolder folder)
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net10.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
-                <ThreadPoolMinThreads>7</ThreadPoolMinThreads>
+                <!-- Projects for 0.4.0 may have this property. -->
+                <HotStuffRuntimeSettings>true</HotStuffRuntimeSettings>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="HotStuff.Cluster" Version="{folder.Version}" />
-                <RuntimeHostConfigurationOption Include="System.GC.ConserveMemory" Value="6" />
               </ItemGroup>
             </Project>
             """);
         var program = Code().Match(folder.Read("HotStuff.Cluster", "README.md")).Groups["code"].Value;
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), program);
-        var shell = folder.Shell(("HOTSTUFF__DURABILITY", "os"));
+        var shell = folder.Shell(("HOTSTUFF__DURABILITY", "os"), ("DOTNET_PROCESSOR_COUNT", "1"));
         await shell.RunAsync(folder.Program, "keygen", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}");
         await shell.RunAsync("dotnet", "build", "application", "-o", "application/built");
 
         Assert.Contains("visits: 1", await shell.RunAsync("dotnet", "application/built/Application.dll"), StringComparison.Ordinal);
         Assert.Contains("visits: 2", await shell.RunAsync("dotnet", "application/built/Application.dll"), StringComparison.Ordinal);
-
-        var settings = await File.ReadAllTextAsync(Path.Combine(folder.UserFolder, "application/built/Application.runtimeconfig.json"));
-        var properties = JsonDocument.Parse(settings).RootElement.GetProperty("runtimeOptions").GetProperty("configProperties");
-        Assert.False(properties.GetProperty("System.GC.Concurrent").GetBoolean());
-        Assert.Equal(512, properties.GetProperty("System.Runtime.TieredCompilation.CallCountThreshold").GetInt32());
-        Assert.Equal(7, properties.GetProperty("System.Threading.ThreadPool.MinThreads").GetInt32());
-        Assert.Equal(6, properties.GetProperty("System.GC.ConserveMemory").GetInt32());
+        Assert.DoesNotMatch("GC|Tiered|ThreadPool", await File.ReadAllTextAsync($"{project}/built/Application.runtimeconfig.json"));
     }
 
     [Theory]
@@ -143,6 +141,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         Assert.Contains(kind == "bytes" ? ": IStateMachine" : ": TypedStateMachine", await File.ReadAllTextAsync($"{project}/Program.cs"), StringComparison.Ordinal);
         Assert.Equal($"my-{kind}.host: 1", await counter.LineWithAsync($"my-{kind}.host: "));
         Assert.Equal(0, (await counter.InterruptAsync()).ExitCode);
+        AssertIsTuned(project, name);
     }
 
     [Fact]
@@ -182,6 +181,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         var exempt = await shell.RunAsync("dotnet", "msbuild", "Acme.Sales/Acme.Sales", "-getProperty:MSBuildWarningsNotAsErrors");
         Assert.Contains("HS0006;HS0007;HS0008;HS0009;HS0010;HS0011;HS0012", exempt, StringComparison.Ordinal);
         Assert.Contains($"--version {folder.Version} ", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Dockerfile"), StringComparison.Ordinal);
+        AssertIsTuned($"{folder.UserFolder}/Acme.Sales/Acme.Sales", "Acme.Sales");
     }
 
     [Fact]
@@ -190,6 +190,15 @@ public sealed partial class PackageTests(PackageFolder folder)
         var output = await folder.Shell().RunAsync(folder.Program, "demo", "--requests", "500", "--base-port", $"{FreePorts.BasePort()}");
 
         Assert.Contains("All 4 replicas have the same state", output, StringComparison.Ordinal);
+    }
+
+    private static void AssertIsTuned(string project, string name)
+    {
+        var settings = File.ReadAllText($"{project}/bin/Debug/net10.0/{name}.runtimeconfig.json");
+        Assert.Contains("\"System.GC.Server\": false", settings, StringComparison.Ordinal);
+        // A minimum in this file would also apply to a machine with more cores, and code could not raise it.
+        Assert.DoesNotContain("MinThreads", settings, StringComparison.Ordinal);
+        Assert.Equal(Checkout.Read("src/HotStuff.Host/RuntimeSettings.cs"), File.ReadAllText($"{project}/RuntimeSettings.cs"));
     }
 
     /// <summary>Installs the templates apart from the user's own, and returns the option with which dotnet new finds them.</summary>

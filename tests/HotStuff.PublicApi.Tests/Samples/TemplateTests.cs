@@ -10,6 +10,7 @@ public sealed class TemplateTests
     {
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.File("Program.csproj"), Checkout.Read($"templates/HotStuff.Templates/{project}"));
+        await File.WriteAllTextAsync(folder.File("RuntimeSettings.props"), Checkout.Read("src/HotStuff.Host/RuntimeSettings.props"));
 
         Assert.Equal("", await ValueAsync("PublishReadyToRun"));
         Assert.Equal("true", await ValueAsync("PublishReadyToRun", "--use-current-runtime"));
