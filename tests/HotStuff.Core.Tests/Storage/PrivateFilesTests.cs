@@ -43,11 +43,14 @@ public sealed class PrivateFilesTests : IDisposable
     [Fact]
     public void An_existing_data_directory_becomes_private()
     {
-        Assert.True(AdmitsEveryone(_directory.Path));
+        // The parent is private, because Wine adds a parent's entries even to a list that inherits nothing.
+        var data = Directory.CreateDirectory(Path.Combine(PrivateFiles.CreateDirectory(_directory.File("parent")), "data")).FullName;
+        AdmitEveryone(data);
+        Assert.True(AdmitsEveryone(data));
 
-        RocksDatabase.Open(_directory.Path, Chains.Chain, replica: null, survivesPowerLoss: false).Dispose();
+        RocksDatabase.Open(data, Chains.Chain, replica: null, survivesPowerLoss: false).Dispose();
 
-        Assert.False(AdmitsEveryone(_directory.Path));
+        Assert.False(AdmitsEveryone(data));
     }
 
     [Fact]
