@@ -13,6 +13,9 @@ public static class HotStuffProcess
     /// <summary>The folder that contains the program.</summary>
     public static string Folder { get; } = Checkout.OutputOf("src/HotStuff.Host");
 
+    /// <summary>The program's executable.</summary>
+    public static string Program { get; } = TestProcess.ExecutableOf(Path.Combine(Folder, "hotstuff.dll"));
+
     /// <summary>Runs the program to completion, and fails after the timeout.</summary>
     public static Task<ProcessResult> RunAsync(TimeSpan bound, params string[] arguments) => RunAsync(_ => { }, bound, arguments);
 
@@ -55,8 +58,7 @@ public static class HotStuffProcess
 
     internal static TestProcess Start(Action<ProcessStartInfo> configure, string[] arguments)
     {
-        var name = OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff";
-        var info = new ProcessStartInfo(Path.Combine(Folder, name), arguments)
+        var info = new ProcessStartInfo(Program, arguments)
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
@@ -71,6 +73,12 @@ public static class HotStuffProcess
 /// <summary>A process's exit code and output.</summary>
 public sealed record ProcessResult(int ExitCode, string Output, string Error)
 {
+    /// <summary>Standard output, with the line ends of Unix on every platform.</summary>
+    public string Output { get; } = WithUnixLineEnds(Output);
+
+    /// <summary>Standard error, with the line ends of Unix on every platform.</summary>
+    public string Error { get; } = WithUnixLineEnds(Error);
+
     /// <summary>The lines of standard error.</summary>
     public IReadOnlyList<string> ErrorLines => Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
@@ -87,4 +95,6 @@ public sealed record ProcessResult(int ExitCode, string Output, string Error)
         Assert.True(ExitCode == 0, $"exit code {ExitCode}; it wrote:\n{Output}\n{Error}");
         return Output;
     }
+
+    private static string WithUnixLineEnds(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 }

@@ -50,24 +50,21 @@ public sealed class SampleProcess : IDisposable
     }
 
     /// <summary>Sends Ctrl-C, and waits for the program to exit.</summary>
-    public async Task<SampleResult> InterruptAsync()
+    public async Task<ProcessResult> InterruptAsync()
     {
         _process.Signal(Interrupt);
         return await EndAsync();
     }
 
     /// <summary>Waits for the program to exit.</summary>
-    public async Task<SampleResult> EndAsync()
+    public async Task<ProcessResult> EndAsync()
     {
         using var timeout = new CancellationTokenSource(Bound);
         _output.Append(await _process.StandardOutput.ReadToEndAsync(timeout.Token));
         await _process.WaitForExitAsync(timeout.Token);
-        return new SampleResult(_process.ExitCode, _output.ToString(), await _errors);
+        return new ProcessResult(_process.ExitCode, _output.ToString(), await _errors);
     }
 
     /// <summary>Kills the program if it is still running.</summary>
     public void Dispose() => _process.Dispose();
 }
-
-/// <summary>A sample's exit code and output.</summary>
-public sealed record SampleResult(int ExitCode, string Output, string Errors);

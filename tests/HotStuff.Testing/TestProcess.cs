@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace HotStuff.Testing;
 
@@ -18,6 +19,7 @@ public sealed partial class TestProcess : Process
     // takes a quarter of their CPU time at startup.
     private const string CompileAnewAfterMs = "1000";
 
+    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
     private static readonly Lock StartLock = new();
 
     private bool _hasStarted;
@@ -26,10 +28,17 @@ public sealed partial class TestProcess : Process
     {
     }
 
+    /// <summary>The executable that the build puts next to a program's assembly.</summary>
+    public static string ExecutableOf(string assembly) => Path.ChangeExtension(assembly, OperatingSystem.IsWindows() ? "exe" : null);
+
     /// <summary>Starts a program.</summary>
     public static new TestProcess Start(ProcessStartInfo info)
     {
         info.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", CompileAnewAfterMs);
+        // On Windows, the default is the console's code page.
+        info.StandardInputEncoding ??= info.RedirectStandardInput ? Utf8 : null;
+        info.StandardOutputEncoding ??= info.RedirectStandardOutput ? Utf8 : null;
+        info.StandardErrorEncoding ??= info.RedirectStandardError ? Utf8 : null;
         var process = new TestProcess { StartInfo = info };
         // A child process inherits the signals that its parent ignores at that moment.
         lock (StartLock)

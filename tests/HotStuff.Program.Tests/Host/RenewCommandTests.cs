@@ -82,7 +82,7 @@ public sealed class RenewCommandTests : IDisposable
         await ProvisionAsync();
         File.Move(In("operator/authority.key"), _directory.File("authority.key"));
 
-        using var renew = new SampleProcess("dotnet", _directory.Path, Path.Combine(HotStuffProcess.Folder, "hotstuff.dll"), "renew", "production");
+        using var renew = new SampleProcess(HotStuffProcess.Program, _directory.Path, "renew", "production");
 
         Assert.Equal(0, (await renew.EndAsync()).ExitCode);
         Assert.True(GrantFile.Load(In(ServiceGrant)).Expiry > DateTimeOffset.UtcNow.AddDays(360));

@@ -95,7 +95,7 @@ public sealed class AuctionsWebTests : IDisposable
 
         var result = await service.InterruptAsync();
 
-        Assert.Equal((0, ""), (result.ExitCode, result.Errors));
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
     }
 
     private static string Code((int Status, JsonNode Body) answer) => $"{answer.Status} {answer.Body["code"]}";

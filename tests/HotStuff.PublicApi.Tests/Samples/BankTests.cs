@@ -14,10 +14,10 @@ public sealed class BankTests
 
         var end = await bank.EndAsync();
 
-        Assert.True(end.ExitCode == 0, $"exit code {end.ExitCode}\n{end.Output}\n{end.Errors}");
+        Assert.True(end.ExitCode == 0, $"exit code {end.ExitCode}\n{end.Output}\n{end.Error}");
         Assert.Contains("1000 transfers while replica 3 stops and loses its disk: ", end.Output, StringComparison.Ordinal);
         Assert.Contains("The balances add up to 100000 cents (expected: 100000).", end.Output, StringComparison.Ordinal);
         Assert.Contains("All 4 replicas have the same balances.", end.Output, StringComparison.Ordinal);
-        Assert.Equal("", end.Errors);
+        Assert.Equal("", end.Error);
     }
 }

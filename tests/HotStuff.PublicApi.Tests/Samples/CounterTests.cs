@@ -21,7 +21,7 @@ public sealed class CounterTests(RefusedCounter counter) : IClassFixture<Refused
     public void A_wrong_setting_is_named_once_and_ends_the_program_without_a_crash()
     {
         Assert.Equal(2, counter.Result.ExitCode);
-        Assert.Empty(counter.Result.Errors);
+        Assert.Empty(counter.Result.Error);
         var lines = counter.Result.Output.Split('\n').SkipWhile(line => !line.StartsWith("crit: ", StringComparison.Ordinal)).Skip(1);
         Assert.Equal("cannot start: HotStuff:Durability is 'none'; allowed: fsync, os, memory", string.Concat(lines).Trim());
     }
@@ -59,7 +59,7 @@ public sealed class CounterTests(RefusedCounter counter) : IClassFixture<Refused
 
         var end = await process.InterruptAsync();
 
-        Assert.True(end.ExitCode == 0, $"exit code {end.ExitCode}\n{end.Output}\n{end.Errors}");
+        Assert.True(end.ExitCode == 0, $"exit code {end.ExitCode}\n{end.Output}\n{end.Error}");
         var counts = end.Output.Split('\n').Where(line => line.StartsWith("counter: ", StringComparison.Ordinal));
         return [.. counts.Select(line => int.Parse(line[9..]))];
     }

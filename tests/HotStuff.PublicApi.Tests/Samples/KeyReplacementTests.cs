@@ -11,7 +11,7 @@ namespace HotStuff.Samples.Tests;
 [Trait("Run", "long")]
 public sealed class KeyReplacementTests : IDisposable
 {
-    private static readonly string Tool = Path.Combine(HotStuffProcess.Folder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
+    private static readonly string Tool = HotStuffProcess.Program;
     private static readonly string Service = Path.Combine(Checkout.OutputOf("samples/Settlement"), "Settlement.dll");
 
     private readonly TemporaryDirectory _directory = new();
@@ -99,6 +99,6 @@ public sealed class KeyReplacementTests : IDisposable
     {
         using var process = new SampleProcess(Tool, _directory.Path, arguments);
         var result = await process.EndAsync();
-        new ProcessResult(result.ExitCode, result.Output, result.Errors).Succeeded();
+        result.Succeeded();
     }
 }

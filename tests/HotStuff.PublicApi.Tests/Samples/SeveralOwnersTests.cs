@@ -11,7 +11,7 @@ public sealed class SeveralOwnersTests : IDisposable
     // In replica order.
     private static readonly string[] Founders = ["alpha", "beta", "delta", "gamma"];
     private static readonly string[] Client = ["--genesis", "genesis.json", "--client-key", "client.key", "--grant", "client.grant"];
-    private static readonly string Tool = Path.Combine(HotStuffProcess.Folder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
+    private static readonly string Tool = HotStuffProcess.Program;
 
     private readonly TemporaryDirectory _directory = new();
     private readonly Dictionary<string, int> _basePorts = [];
@@ -43,14 +43,14 @@ public sealed class SeveralOwnersTests : IDisposable
         await RunAsync("alpha/production/operator", pbm);
         var refused = await TryAsync("beta/production/operator", pbm);
         Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
-        Assert.Contains($"127.0.0.1:{alpha.Command}", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains($"127.0.0.1:{alpha.Command}", refused.Error, StringComparison.Ordinal);
         Assert.True(FreePorts.IsFree(alpha.Ops));
 
         await ReplaceAsync("gamma", "omega");
         Assert.Equal("green", (await RunAsync("omega/production/operator", ["kv", "get", "colour", .. Client])).Trim());
         var denied = await TryAsync("gamma/production/operator", ["kv", "put", "colour", "red", .. Client]);
         Assert.Equal(1, denied.ExitCode);
-        Assert.Contains("authorit", denied.Errors, StringComparison.Ordinal);
+        Assert.Contains("authorit", denied.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,10 +144,10 @@ public sealed class SeveralOwnersTests : IDisposable
     private async Task<string> RunAsync(string folder, params string[] arguments)
     {
         var result = await TryAsync(folder, arguments);
-        return new ProcessResult(result.ExitCode, result.Output, result.Errors).Succeeded();
+        return result.Succeeded();
     }
 
-    private async Task<SampleResult> TryAsync(string folder, params string[] arguments)
+    private async Task<ProcessResult> TryAsync(string folder, params string[] arguments)
     {
         // Without a terminal, approve asks no question.
         var start = new ProcessStartInfo(Tool, arguments)

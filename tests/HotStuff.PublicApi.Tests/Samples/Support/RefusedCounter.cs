@@ -4,10 +4,10 @@ namespace HotStuff.Samples.Tests.Support;
 public sealed class RefusedCounter : IAsyncLifetime
 {
     private readonly SampleFolder _folder = new("Counter");
-    private SampleResult? _result;
+    private ProcessResult? _result;
 
     /// <summary>The result of the failed start.</summary>
-    public SampleResult Result => _result!;
+    public ProcessResult Result => _result!;
 
     /// <inheritdoc/>
     public async Task InitializeAsync() => _result = await _folder.MakeKeysAsync();

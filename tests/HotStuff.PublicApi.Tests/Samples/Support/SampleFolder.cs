@@ -21,7 +21,7 @@ internal sealed class SampleFolder(string sample) : IDisposable
     /// listens.
     /// </summary>
     /// <returns>How the sample ended.</returns>
-    public async Task<SampleResult> MakeKeysAsync()
+    public async Task<ProcessResult> MakeKeysAsync()
     {
         using var refused = Start("--HotStuff:Durability=none");
         var result = await refused.EndAsync();
