@@ -11,7 +11,6 @@ internal sealed class ChaosCommand : HostCommand
     private const int SnapshotBlocks = 64;
     private const int TimeoutMs = 200;
 
-    private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
     // Pages add kinds of faults, so as a default they would change the schedule of every recorded seed.
     private readonly ClusterOptions _cluster =
@@ -71,7 +70,7 @@ internal sealed class ChaosCommand : HostCommand
             Launcher = lab is null ? null : NetworkLab.LauncherOf,
             KeepFiles = arguments.GetValue(_directory) is not null,
         };
-        await cluster.StartAsync(ReadyBound, cancellationToken);
+        await cluster.StartAsync(cancellationToken);
         Terminal.Line(
             $"{spec.Replicas} replicas run ({spec.Protocol}, {spec.Signatures}, {spec.Durability}, "
             + $"{cluster.ProcessIds}); files in {cluster.Directory.Root}");

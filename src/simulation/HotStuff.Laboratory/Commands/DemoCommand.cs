@@ -9,7 +9,6 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff demo</c>: an end-to-end run with a leader crash.</summary>
 internal sealed class DemoCommand : HostCommand
 {
-    private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(30);
 
@@ -57,7 +56,7 @@ internal sealed class DemoCommand : HostCommand
         var record = arguments.GetValue(_record) is { } folder ? StepFolder.Create(folder) : null;
         await using var cluster = new LocalCluster(spec) { Misbehaviour = behaviour, Steps = record };
         Terminal.Line($"keys for {spec.Replicas} replicas made in {cluster.Directory.Root}");
-        await cluster.StartAsync(ReadyBound, cancellationToken);
+        await cluster.StartAsync(cancellationToken);
         Terminal.Line($"processes run: {cluster.ProcessIds}");
         Terminal.Line($"watch it: {Pages.AddressOf(cluster.Genesis.Validators[0].Address)}");
 

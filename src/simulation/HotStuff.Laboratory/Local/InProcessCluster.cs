@@ -27,7 +27,7 @@ internal sealed class InProcessCluster : IReplicaCluster
 
     public Genesis Genesis { get; }
 
-    public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
+    public async Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken)
     {
         foreach (var id in members)
         {
@@ -37,7 +37,7 @@ internal sealed class InProcessCluster : IReplicaCluster
             _nodes[id] = await ReplicaNode.StartAsync(settings, Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);
         }
 
-        await Readiness.WaitAsync(Genesis, members, Problem, bound, cancellationToken);
+        await Readiness.WaitAsync(Genesis, members, Problem, Readiness.BoundFor(members.Count), cancellationToken);
     }
 
     public bool IsRunning(ReplicaId id) => _nodes.TryGetValue(id, out var node) && !node.WhenStopped.IsCompleted;

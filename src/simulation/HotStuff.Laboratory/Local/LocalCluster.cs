@@ -43,14 +43,13 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     public bool KeepFiles { get; set; }
 
     /// <summary>Starts all replicas and waits until each serves clients.</summary>
-    public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) =>
-        StartAsync([.. Genesis.Committee.Members], bound, cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => StartAsync([.. Genesis.Committee.Members], cancellationToken);
 
-    public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
+    public async Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken)
     {
         foreach (var id in members)
             Start(id);
-        await Readiness.WaitAsync(Genesis, members, Problem, bound, cancellationToken);
+        await Readiness.WaitAsync(Genesis, members, Problem, Readiness.BoundFor(members.Count), cancellationToken);
     }
 
     /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>
@@ -148,7 +147,7 @@ internal interface IReplicaCluster : IAsyncDisposable
     Genesis Genesis { get; }
 
     /// <summary>Starts some of the replicas, at least a quorum, and waits until each of them serves clients.</summary>
-    Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken);
+    Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken);
 
     bool IsRunning(ReplicaId id);
 

@@ -11,8 +11,11 @@ internal static class Readiness
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
-    /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few CPUs.</summary>
-    public static TimeSpan BoundFor(int replicas) => TimeSpan.FromSeconds(60 + (5 * replicas));
+    /// <summary>
+    /// The startup timeout. A replica that exits is reported immediately, so this only catches one that hangs. It allows for emulated CPUs,
+    /// on which each replica needs most of a minute.
+    /// </summary>
+    public static TimeSpan BoundFor(int replicas) => TimeSpan.FromSeconds(300 + (5 * replicas));
 
     /// <summary>Waits until each member is ready, has left the chain, or has failed, as reported by <paramref name="problem"/>.</summary>
     /// <returns>The latest epoch.</returns>

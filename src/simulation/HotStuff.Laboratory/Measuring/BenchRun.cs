@@ -32,7 +32,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         if (cluster is not null)
         {
             var start = Stopwatch.GetTimestamp();
-            await cluster.StartAsync(members, Readiness.BoundFor(members.Length), cancellationToken);
+            await cluster.StartAsync(members, cancellationToken);
             log(
                 $"{members.Length} replicas run after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; "
                 + $"files in {cluster.Directory.Root}");

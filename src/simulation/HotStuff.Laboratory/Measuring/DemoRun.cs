@@ -18,8 +18,6 @@ internal sealed record DemoInterruptions(TimeSpan? Recovery, TimeSpan? CatchUp, 
 /// <summary>Kills a replica after one third of the commands, and restarts it after two thirds.</summary>
 internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, ClusterObserver observer, Action<string> log)
 {
-    private static readonly TimeSpan CatchUpBound = TimeSpan.FromSeconds(60);
-
     /// <summary><paramref name="victim"/> is "leader", "random" or "none".</summary>
     public async Task<DemoInterruptions> RunAsync(int requests, string victim, CancellationToken cancellationToken)
     {
@@ -54,7 +52,7 @@ internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, Clust
 
     private async Task<TimeSpan> RestartAsync(ReplicaId killed, CancellationToken cancellationToken)
     {
-        var polling = new Polling(CatchUpBound, cancellationToken);
+        var polling = new Polling(Readiness.BoundFor(replicas: 1), cancellationToken);
         cluster.Start(killed);
         log($"{killed} started again, pid {cluster.ProcessId(killed)}");
         while (!(await observer.UpToDateAsync(cancellationToken)).Contains(killed))
