@@ -16,12 +16,12 @@ public sealed class KeyLockTests : IDisposable
     [Fact]
     public async Task A_key_that_another_process_uses_is_refused_until_that_one_has_ended_even_by_a_kill()
     {
-        using var other = Process.Start(new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")
+        using var other = Process.Start(new ProcessStartInfo(TestProcess.ExecutableOf(typeof(KeyLockTests).Assembly.Location))
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            ArgumentList = { "exec", typeof(KeyLockTests).Assembly.Location, nameof(HoldKey), Key },
+            ArgumentList = { nameof(HoldKey), Key },
         })!;
         try
         {

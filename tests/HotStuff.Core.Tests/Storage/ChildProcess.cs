@@ -28,8 +28,7 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>The program and its arguments.</summary>
     public static string[] CommandOf(string what, string directory, Durability durability) =>
     [
-        Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-        "exec", typeof(ChildProcess).Assembly.Location, what, directory, durability.ToString(),
+        TestProcess.ExecutableOf(typeof(ChildProcess).Assembly.Location), what, directory, durability.ToString(),
     ];
 
     /// <summary>The next line of output; null once the process has exited and all output has been read.</summary>
