@@ -76,11 +76,14 @@ internal sealed class VoteLog : IDisposable
         var path = Path.Combine(directory, FileName);
         if (!File.Exists(path))
             return null;
-        var pages = File.ReadAllBytes(path);
+        // A running node has the file open. Sharing it lets RocksDB's lock report that on Windows too.
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
+        var pages = new byte[Pages * Page];
+        file.ReadAtLeast(pages, pages.Length, throwOnEndOfStream: false);
         var reader = new CanonicalReader(pages);
         var isTagged = reader.HasTag(Tag);
         var salt = reader.Take(SaltBytes).ToArray();
-        if (!isTagged || pages.Length != Pages * Page)
+        if (!isTagged || file.Length != pages.Length)
             throw StoreErrors.Damaged($"The store in {directory}", $"its file {FileName} is not a vote log");
 
         var entries = new List<LoggedBatches.Entry>();
