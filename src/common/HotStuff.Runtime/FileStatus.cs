@@ -21,8 +21,8 @@ internal static class FileStatus
     private const int OrdinaryFile = 0x8000;
 
     /// <summary>
-    /// Distinguishes a file from its copies by birth time (0 if unsupported) and, on Linux, inode. There .NET reports the modification
-    /// time, which copies can preserve.
+    /// Distinguishes a file from its copies by its number in the file system and its birth time (0 if unsupported). Neither is enough:
+    /// numbers are reused, and on Windows and macOS a copy can keep the birth time.
     /// </summary>
     public static byte[] IdentityOf(string path)
     {
@@ -34,7 +34,7 @@ internal static class FileStatus
 
         var birth = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(birth, File.GetCreationTimeUtc(path).Ticks);
-        return birth;
+        return [.. FileNumber.Of(path), .. birth];
     }
 
     /// <summary>What all hard links to a file share. Null for a missing file, and on other systems than Linux.</summary>

@@ -55,7 +55,11 @@ public abstract partial class RocksDbStoreTests
         StopCleanly();
         var copy = CopyData("copy");
         foreach (var file in Directory.GetFiles(copy))
-            File.SetLastWriteTimeUtc(file, File.GetLastWriteTimeUtc(Path.Combine(Data, Path.GetFileName(file))));
+        {
+            var original = new FileInfo(Path.Combine(Data, Path.GetFileName(file)));
+            File.SetCreationTimeUtc(file, original.CreationTimeUtc);
+            File.SetLastWriteTimeUtc(file, original.LastWriteTimeUtc);
+        }
 
         using (var restored = ReplicaStores.Open(copy, durability, Chain, Limits))
             Assert.False(restored.WasStoppedCleanly);
