@@ -293,7 +293,7 @@ internal static class DataDirectory
     });
 
     /// <summary>Bytes available to this user.</summary>
-    public static long? Free(string directory) => Try(() =>
+    public static long? Free(string directory) => !Directory.Exists(directory) ? null : Try(() =>
         new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(directory))! : directory).AvailableFreeSpace);
 
     // Returns null if the measurement fails, since the directory may have been deleted, or be on a network share.
