@@ -15,6 +15,12 @@ public enum Needs
     /// <summary>The address ::1.</summary>
     IPv6,
 
+    /// <summary>Unix domain sockets, which Windows has but Wine lacks.</summary>
+    UnixSockets,
+
+    /// <summary>Creating ECDSA keys, as for every TLS certificate. Wine cannot.</summary>
+    Ecdsa,
+
     /// <summary>The right to mount a tmpfs.</summary>
     Mount,
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
 namespace HotStuff.Testing;
 
@@ -33,6 +34,8 @@ internal static class Platform
         Needs.Linux when !OperatingSystem.IsLinux() => "needs Linux",
         Needs.SecondLoopback when !CanBind(IPAddress.Parse("127.0.0.2")) => "needs the loopback address 127.0.0.2",
         Needs.IPv6 when !CanBind(IPAddress.IPv6Loopback) => "needs IPv6",
+        Needs.UnixSockets when !Socket.OSSupportsUnixDomainSockets => "needs Unix domain sockets",
+        Needs.Ecdsa when !CanCreateEcdsaKey() => "needs to create ECDSA keys",
         Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
         Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
         Needs.SoftHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
@@ -48,6 +51,19 @@ internal static class Platform
             return true;
         }
         catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    private static bool CanCreateEcdsaKey()
+    {
+        try
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            return true;
+        }
+        catch (CryptographicException)
         {
             return false;
         }

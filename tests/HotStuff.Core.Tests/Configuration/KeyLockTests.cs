@@ -65,9 +65,14 @@ public sealed class KeyLockTests : IDisposable
     {
         KeyLock.Acquire(Key).Dispose();
         new FileInfo(Key + ".lock").IsReadOnly = true;
-        using var mine = KeyLock.Acquire(Key);
-        Assert.True(mine.IsHeld);
-        AssertRefused(Key);
+        using (var mine = KeyLock.Acquire(Key))
+        {
+            Assert.True(mine.IsHeld);
+            AssertRefused(Key);
+        }
+
+        // Windows does not delete read-only files.
+        new FileInfo(Key + ".lock").IsReadOnly = false;
     }
 
     [PlatformFact(Needs.Mount)]

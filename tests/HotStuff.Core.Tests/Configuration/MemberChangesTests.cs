@@ -43,7 +43,7 @@ public sealed class MemberChangesTests
 
             var written = drafted.Save(file, NextEpoch.Draft(Current, drafted.Keys!.Validators));
 
-            Assert.Equal($"{directory}/replica-2.key.next: private, for r2 only", written[1]);
+            Assert.Equal($"{Path.Combine(directory, "replica-2.key.next")}: private, for r2 only", written[1]);
             ReplicaKeyFile.Load(Path.Combine(directory, "replica-2.key.next"), NextEpoch.Load(file).Configuration).Dispose();
         }
         finally

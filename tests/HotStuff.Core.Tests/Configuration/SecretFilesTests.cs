@@ -10,7 +10,7 @@ public sealed class SecretFilesTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("replica")]
     [InlineData("replica in UTF-16")]
     [InlineData("client")]

@@ -29,7 +29,7 @@ public sealed class HsmSignerTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task An_invalid_signature_is_never_released_and_the_vote_is_signed_after_a_reconnect()
     {
         using var server = Serve(Local);
@@ -46,7 +46,7 @@ public sealed class HsmSignerTests : IDisposable
         Assert.Contains(_log, line => line.Contains("its signature is invalid", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task An_idle_node_notices_that_the_token_is_lost_and_that_it_returns()
     {
         using var server = Serve(Local);
@@ -62,7 +62,7 @@ public sealed class HsmSignerTests : IDisposable
         Assert.Contains(_log, line => line == "PKCS#11 token 'fake': lost");
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_signer_that_starts_without_its_token_tells_the_node_so_over_TLS()
     {
         var address = SignerAddress.TryParse($"127.0.0.1:{FreePorts.BasePort()}", out _)!;
@@ -77,7 +77,7 @@ public sealed class HsmSignerTests : IDisposable
         Assert.NotEqual(Signature.None, await OnThread(() => node.Sign(Reply)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_vote_does_not_wait_for_the_replies_that_a_slow_token_is_signing()
     {
         using var release = new ManualResetEventSlim();
@@ -106,7 +106,7 @@ public sealed class HsmSignerTests : IDisposable
         Assert.DoesNotContain(Signature.None, await Task.WhenAll(replies));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_replica_is_not_prepared_for_new_keys_until_their_token_works()
     {
         File.Move(KeyFile, RenewedKeyFile.NameOf(KeyFile));
@@ -122,7 +122,7 @@ public sealed class HsmSignerTests : IDisposable
         Assert.NotNull(await OnThread(() => node.Find(epoch, rotated, last: null)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_signer_whose_token_is_lost_keeps_its_keys_until_an_epoch_has_replaced_them()
     {
         // The replicas report an epoch with the keys of the next file, but no earlier one with the lost keys.

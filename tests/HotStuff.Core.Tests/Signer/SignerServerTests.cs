@@ -29,7 +29,7 @@ public sealed class SignerServerTests : IDisposable
         _directory.Dispose();
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task The_signer_signs_like_the_key_file_for_many_concurrent_threads()
     {
         await ConnectAsync();
@@ -47,7 +47,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Null(_signer.Link.Problem);
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_vote_that_contradicts_an_earlier_one_is_refused_also_by_the_next_process()
     {
         await ConnectAsync();
@@ -64,7 +64,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Contains("refused: vote: the replica has voted in this view or a later one (1 so far)", _log);
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task Unknown_statements_and_those_reserved_for_operators_are_rejected()
     {
         await ConnectAsync();
@@ -89,7 +89,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.NotEqual(Signature.None, _signer.SignShare(vote));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_node_waits_for_an_absent_signer_and_gets_its_signature_when_it_returns()
     {
         await ConnectAsync();
@@ -107,7 +107,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Null(_signer.Link.Problem);
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_stopping_node_does_not_wait_for_its_signer()
     {
         await ConnectAsync();
@@ -119,7 +119,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(Signature.None, await waiting.WaitAsync(Bound));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task The_keys_of_the_next_epoch_are_found_beside_the_key_file()
     {
         await ConnectAsync();
@@ -147,7 +147,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(_chain.Signers[2].SignShare(complaint), _signer.SignShare(complaint));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task New_keys_count_only_while_their_file_exists_and_greet_a_restarted_node_once_adopted()
     {
         // Over TCP the signer's certificate must use the new keys, too.
@@ -171,7 +171,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.True(_signer.HasKeysOf(validator));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task One_node_is_served_at_a_time()
     {
         await ConnectAsync();
@@ -184,7 +184,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.NotEqual(Signature.None, _signer.SignShare(SignedBytes.Complaint(_chain.Id, TestChain.Giving(1))));
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_caller_that_sends_garbage_loses_only_its_own_connection()
     {
         _server = Serve(Local);
@@ -217,7 +217,7 @@ public sealed class SignerServerTests : IDisposable
         }
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_node_reconnects_to_the_real_signer_after_an_invalid_response()
     {
         var path = ((SignerAddress.Local)Local).Path;
@@ -261,7 +261,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.True(File.Exists(path));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task From_another_machine_a_node_needs_the_token()
     {
         var (address, token) = (FreePort(), WriteToken("signer.token"));
@@ -287,7 +287,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_directory.File($"signer-{address.Port}.token")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task On_a_local_port_the_signer_requires_the_token_next_to_its_key()
     {
         var address = FreePort();
@@ -310,7 +310,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     /// <summary>A key in a read-only directory is common in containers, and existing command lines must keep working.</summary>
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_signer_that_cannot_write_a_token_continues_without_one_and_warns()
     {
         var address = FreePort();
@@ -336,7 +336,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.StartsWith(token, refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Silent_callers_do_not_lock_out_a_node()
     {
         var (address, token) = (FreePort(), WriteToken("signer.token"));
@@ -371,7 +371,7 @@ public sealed class SignerServerTests : IDisposable
             problem.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_damaged_file_with_the_next_keys_is_logged_and_the_current_keys_keep_signing()
     {
         await ConnectAsync();

@@ -323,8 +323,9 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     private protected string CopyData(string name)
     {
         var copy = _directory.CreateSubdirectory(name).FullName;
-        foreach (var file in Directory.EnumerateFiles(Data))
-            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        // On Windows, nobody else can open the empty lock file of an open store.
+        foreach (var file in Directory.EnumerateFiles(Data).Where(file => Path.GetFileName(file) != "LOCK"))
+            File.WriteAllBytes(Path.Combine(copy, Path.GetFileName(file)), OpenFile.ReadBytes(file));
         return copy;
     }
 

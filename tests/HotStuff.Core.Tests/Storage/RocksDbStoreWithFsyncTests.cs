@@ -290,7 +290,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void Vote_log_entries_of_another_store_are_ignored()
     {
         Store.Persist(RecordOf(Child(GenesisBlock, 1)));
-        var entry = File.ReadAllBytes(Path.Combine(Data, Batches))[4096..8192];
+        var entry = OpenFile.ReadBytes(Path.Combine(Data, Batches))[4096..8192];
         Close();
         Directory.Delete(Data, recursive: true);
         Store.Persist(RecordOf(Child(GenesisBlock, 2)));

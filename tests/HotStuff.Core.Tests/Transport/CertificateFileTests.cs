@@ -19,7 +19,7 @@ public sealed class CertificateFileTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void Intermediate_certificates_are_sent_too()
     {
         using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -39,7 +39,7 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Equal(new DateTimeOffset(own.NotAfter), file.Expiry);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void Renewed_files_are_used_without_a_restart_and_half_renewed_ones_are_not()
     {
         using var first = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -89,7 +89,7 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Contains("the new certificate is in use", log[^1], StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void Each_mistake_is_reported_with_its_remedy()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -156,7 +156,7 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Equal(["expired", "expires soon", "expired"], log);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void A_renewed_file_that_stays_unusable_is_reported()
     {
         var time = new ManualTime(Now);

@@ -17,7 +17,7 @@ public sealed class ReplicaTlsTests
     private static readonly TestChain OtherChain = TestChain.Other(4);
     private static readonly ReplicaId Expected = new(1);
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Both_sides_learn_which_replica_the_other_is_and_read_what_it_writes()
     {
         var (caller, replica) = (Check(expected: Expected), Check());
@@ -30,7 +30,7 @@ public sealed class ReplicaTlsTests
         Assert.Equal([1, 2, 3], read);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Replicas_use_the_latest_TLS_version_of_the_platform()
     {
         var (near, far) = await Pair.ConnectAsync();
@@ -45,7 +45,7 @@ public sealed class ReplicaTlsTests
     }
 
     /// <summary>.NET on macOS and on older Windows supports only TLS 1.2.</summary>
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_TLS_1_2_caller_is_accepted_as_a_client_and_needs_its_certificate_as_a_replica()
     {
         var replica = Check();
@@ -91,15 +91,15 @@ public sealed class ReplicaTlsTests
         Assert.True(first.IsFaulted);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_of_another_replica_is_refused() =>
         Assert.Equal("has the certificate of r2, not of r1", await RefusalOfAsync(ContextOf(Chain, 2)));
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_of_another_chain_is_refused() =>
         Assert.Equal($"has a certificate of another chain ({OtherChain.Id})", await RefusalOfAsync(ContextOf(OtherChain, 1)));
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_expired_certificate_is_refused()
     {
         var made = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -108,7 +108,7 @@ public sealed class ReplicaTlsTests
             await RefusalOfAsync(ContextOf(Chain, 1, made)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_that_says_nothing_of_a_replica_is_refused()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -117,7 +117,7 @@ public sealed class ReplicaTlsTests
         Assert.Equal("does not have a replica's certificate", await RefusalOfAsync(SslStreamCertificateContext.Create(own, null, offline: true)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Issuer_URLs_in_a_certificate_are_never_fetched()
     {
         using var address = new IssuerAddress();
@@ -134,7 +134,7 @@ public sealed class ReplicaTlsTests
         Assert.False(address.WasAsked);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_signed_with_an_unknown_key_identifies_no_replica()
     {
         var check = Check(expected: Expected);
@@ -146,7 +146,7 @@ public sealed class ReplicaTlsTests
         Assert.Equal("has a certificate that was not signed with the identity key of r1", check.Problem);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void A_signature_belongs_to_one_key_and_one_expiry()
     {
         using var certificate = ReplicaCertificate.Create(Chain.Signers[1], Chain.Id, DateTimeOffset.UtcNow);
@@ -159,7 +159,7 @@ public sealed class ReplicaTlsTests
         bool IsSigned(ReplicaCertificate one) => Verify(one.Replica, one.Statement, one.Signature);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_is_renewed_after_a_day_and_when_the_keys_change()
     {
         var time = new ManualTime(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));

@@ -8,7 +8,7 @@ public sealed class CertificateCommandTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_is_renewed_by_the_authority_that_signed_the_first_one()
     {
         var authority = _directory.File("ca.key");
@@ -29,7 +29,7 @@ public sealed class CertificateCommandTests : IDisposable
         }
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_existing_certificate_is_not_overwritten()
     {
         await RunAsync("alice", "--operator", "--ca", _directory.File("ca.key"), "--new-ca", "--out", _directory.Path);

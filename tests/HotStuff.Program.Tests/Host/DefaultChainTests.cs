@@ -22,7 +22,7 @@ public sealed class DefaultChainTests : IDisposable
     [Fact]
     public void The_library_creates_the_default_chain() => Assert.Equal(Expected, TermsOf(KeyGenerator.Create("test", 4).Genesis));
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("genesis.json", "keygen")]
     [InlineData("operator/genesis.json", "provision", "--hosts", "a", "--open")]
     public async Task A_command_creates_the_default_chain(string genesis, params string[] command)
@@ -32,7 +32,7 @@ public sealed class DefaultChainTests : IDisposable
         Assert.Equal(Expected, TermsIn($"out/{genesis}"));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData(64L << 30)]
     [InlineData(1L << 30, "--response-quota", "1GiB")]
     [InlineData(null, "--response-quota", "none")]
@@ -44,7 +44,7 @@ public sealed class DefaultChainTests : IDisposable
         Assert.Equal(quota, TermsIn("out/operator/genesis.json").Limits.ResponseQuota);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_claims_for_data_and_backups_have_room_for_a_full_response_quota()
     {
         await RunAsync(

@@ -22,7 +22,7 @@ public sealed class KeygenTests
         }
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData(true, "genesis.json", "keygen")]
     [InlineData(true, "genesis.json", "keygen", "--wide")]
     [InlineData(false, "genesis.json", "keygen", "--checkpoints", "whole")]

@@ -24,7 +24,7 @@ public sealed class ProvisionTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Services_are_put_into_the_one_namespace_of_their_hosts()
     {
         foreach (var hosts in (string[])["a.one.svc,b.two.svc,c,d", "a.one.svc,a,c,d"])
@@ -41,7 +41,7 @@ public sealed class ProvisionTests : IDisposable
         Task<ProcessResult> MakeAsync(string hosts) => InProcess.RunAsync(["provision", "--kubernetes", "--hosts", hosts, "--out", Out]);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_settings_of_each_machine_encrypt_everything_and_name_files_that_are_there()
     {
         await ProvisionAsync("--signers");
@@ -62,7 +62,7 @@ public sealed class ProvisionTests : IDisposable
         }
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_replica_has_its_own_key_and_no_other()
     {
         await ProvisionAsync();
@@ -77,7 +77,7 @@ public sealed class ProvisionTests : IDisposable
         }
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task With_signers_no_node_has_a_key_of_its_replica()
     {
         await ProvisionAsync("--signers");
@@ -102,7 +102,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(Out));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_first_client_has_a_grant_of_the_chains_authority()
     {
         await ProvisionAsync("--days", "10");
@@ -116,7 +116,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.InRange(credentials.Grant.Expiry - DateTimeOffset.UtcNow, TimeSpan.FromDays(9), TimeSpan.FromDays(10));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_chain_can_be_made_without_authorities()
     {
         await ProvisionAsync("--open");
@@ -125,7 +125,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.False(File.Exists(Path.Combine(Out, "operator", "authority.key")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Certificates_are_valid_for_their_hosts_and_only_the_operator_certificate_authorizes_commands()
     {
         await ProvisionAsync("--days", "30");
@@ -141,7 +141,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal((false, true), (IsGoodFor(person, ServerAuthentication, ca), IsGoodFor(person, ClientAuthentication, ca)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Existing_files_are_not_changed()
     {
         await ProvisionAsync();
@@ -154,7 +154,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal(first, await File.ReadAllTextAsync(genesis));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_node_waits_for_the_volume_of_its_archive_and_admits_the_key_of_its_backup_job()
     {
         await ProvisionAsync("--archive", "/srv/archive", "--backups", "/srv/backups");
@@ -168,7 +168,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal($"{key}", Assert.Single(settings.BackupKeys));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task In_Kubernetes_the_restore_has_the_volumes_of_the_node_and_the_backup_job_lacks_its_key()
     {
         var objects = await ManifestAsync("--hosts", "a", "--archive", "/archive", "--backups", "/backups");
@@ -201,7 +201,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.DoesNotContain("hotstuff", await verify.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_manifest_has_only_fields_that_Kubernetes_knows_and_Secrets_that_are_generated()
     {
         string[] hosts = ["h-0", "h-1", "h-2", "h-3.payments.svc"];
@@ -220,7 +220,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(Out, file[4..])), file));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("a,b,c,d", "chained", "3")]
     [InlineData("a,b,c,d,e", "chained", "4")]
     [InlineData("a,b,c,d,e,f,g", "chained", "5")]
@@ -234,7 +234,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Null(budget.Spec.MaxUnavailable);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_container_that_restarts_keeps_its_image_and_needs_no_registry()
     {
         var sets = (await ManifestAsync("--hosts", "a", "--signers")).OfType<V1StatefulSet>();
@@ -243,7 +243,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Matches("""(?m)^  newTag: "\d+\.\d+\.\d+[\w.-]*"$""", await File.ReadAllTextAsync(Path.Combine(Out, "kustomization.yaml")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_name_leaves_room_for_the_revision_in_the_labels_of_its_pod()
     {
         var refused = await InProcess.RunAsync("provision", "--kubernetes", "--hosts", new string('a', 53), "--out", Out);
@@ -252,7 +252,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.NotEmpty(await ManifestAsync("--hosts", $"{new string('a', 52)}.{new string('b', 63)}.svc"));
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("0.0.0.0")]
     [InlineData("::", "--ipv6")]
     public async Task A_host_name_gets_the_chosen_address_family_and_an_address_its_own(string ofName, params string[] options)
@@ -268,7 +268,7 @@ public sealed class ProvisionTests : IDisposable
         }
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("--hosts has 'a' twice", "--hosts", "a,b,c,a")]
     [InlineData("--hosts has '0.0.0.0'", "--hosts", "0.0.0.0,b,c,d")]
     [InlineData("--hosts has 'localhost'", "--hosts", "localhost,b,c,d")]

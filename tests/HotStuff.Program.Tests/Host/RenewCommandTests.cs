@@ -15,7 +15,7 @@ public sealed class RenewCommandTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task One_command_renews_every_certificate_and_grant_of_an_owner()
     {
         await ProvisionAsync();
@@ -40,7 +40,7 @@ public sealed class RenewCommandTests : IDisposable
             grant => Assert.True(grant.Expiry > DateTimeOffset.UtcNow.AddDays(360), grant.Name));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_new_authority_takes_over_only_the_grants_of_the_key_that_it_replaces()
     {
         await ProvisionAsync();
@@ -55,7 +55,7 @@ public sealed class RenewCommandTests : IDisposable
         Assert.Equal($"{successor}", GrantFile.Load(In(ServiceGrant)).Owner);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Files_that_the_owner_never_signed_are_not_renewed()
     {
         await ProvisionAsync();
@@ -76,7 +76,7 @@ public sealed class RenewCommandTests : IDisposable
         Assert.True(GrantFile.Load(In(ServiceGrant)).Expiry > real.Expiry);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_authority_may_be_in_the_working_directory_where_member_create_puts_it()
     {
         await ProvisionAsync();

@@ -14,7 +14,7 @@ public sealed class OwnProvisionTests : IDisposable
 
     public void Dispose() => _owners.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Two_owners_share_no_file_but_the_genesis_and_join_no_management_cluster()
     {
         await _owners.FoundAsync();
@@ -32,7 +32,7 @@ public sealed class OwnProvisionTests : IDisposable
         string[] Files(string name) => Directory.GetFiles(Out(name), "*", SearchOption.AllDirectories);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_unit_of_an_owners_program_runs_it_in_the_folder_with_its_settings()
     {
         await _owners.FoundAsync();
@@ -45,7 +45,7 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.DoesNotContain("GrantFile", settings, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_owners_manifest_has_its_replica_alone_and_exposes_only_the_ports_for_replicas_and_clients()
     {
         await _owners.FoundAsync();
@@ -62,7 +62,7 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.DoesNotContain(kustomization, line => line.StartsWith("namespace", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_genesis_file_of_the_node_is_the_one_that_the_members_checked()
     {
         await _owners.FoundAsync();
@@ -72,7 +72,7 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.Equal(await File.ReadAllTextAsync(_owners.Genesis), await File.ReadAllTextAsync(Out("alpha", "alpha.example/node/genesis.json")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_new_machine_gets_the_new_addresses_but_an_assembler_cannot_hide_them_behind_the_fingerprint()
     {
         await _owners.FoundAsync();
@@ -89,7 +89,7 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.Equal(["0=new.example", "1=[::2]:22000"], Genesis.Load(Out("alpha", "new.example/node/genesis.json")).Moves.Entries);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Only_the_whole_fingerprint_is_accepted()
     {
         await _owners.FoundAsync();
@@ -126,7 +126,7 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.Matches("is no authority of this chain in epoch 0.*--epoch", result.FailedWith(2));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_new_cluster_warns_that_it_has_an_authority_besides_the_given_ones_and_keeps_the_given_typed_format()
     {
         var result = await InProcess.RunAsync("provision", "--hosts", "a", "--authorities", Stranger, "--typed-format", "1", "--out", Out("all"));

@@ -31,7 +31,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_retired_authority_renews_no_grant_and_its_successor_does()
     {
         var before = GrantFile.Load(In(ServiceGrant));
@@ -44,14 +44,14 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         (await InProcess.RunAsync("renew", In("production"), "--authority", In("new.key"), "--replaces", before.Owner)).Succeeded();
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_retired_authority_signs_no_grant()
     {
         Assert.Contains("was retired in epoch 1", (await GrantAsync(Retired)).FailedWith(1), StringComparison.Ordinal);
         Assert.False(File.Exists(In("alice.grant")));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_authority_of_the_last_epoch_is_not_reported_as_unlisted()
     {
         var result = await GrantAsync("new.key");
@@ -60,13 +60,13 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain("does not list", result.Output, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData("epoch-1.json")]
     [InlineData("epoch-2.json")]
     public async Task The_digest_of_the_last_or_a_later_epoch_confirms_a_provisioning(string epoch) =>
         (await ProvisionAsync(epoch, "--fingerprint", $"{NextEpoch.Load(In(epoch)).Digest}")).Succeeded();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_digest_of_an_epoch_that_the_genesis_file_overrides_confirms_nothing()
     {
         var other = NextEpoch.Draft(_epochs.Find(Epoch.Genesis)!, leaders: "shuffled");
@@ -77,7 +77,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.Contains("cannot confirm", result.FailedWith(2), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_operator_gets_the_epoch_file_with_which_its_commands_find_the_replicas()
     {
         (await ProvisionAsync("epoch-2.json")).Succeeded();
@@ -85,7 +85,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.Equal(NextEpoch.Load(In("epoch-2.json")).Digest, NextEpoch.Load(In("own/operator/epoch-2.json")).Digest);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task The_claim_for_data_has_room_for_the_response_quota_of_the_last_epoch()
     {
         AddEpochs(1, () => NextEpoch.Draft(_epochs.Latest, limits: _epochs.Latest.Limits with { ResponseQuota = 10L << 30 }));
@@ -95,7 +95,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.Contains("storage: 40Gi", await File.ReadAllTextAsync(In("own/kubernetes.yaml")), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_genesis_file_that_overflows_a_Kubernetes_Secret_is_rejected()
     {
         AddEpochs(600, () => NextEpoch.Draft(_epochs.Latest));
