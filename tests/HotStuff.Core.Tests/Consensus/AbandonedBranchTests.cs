@@ -1,5 +1,3 @@
-using HotStuff.Crypto;
-
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>A faulty peer offers a replica the certified blocks of a history that the owners have given up.</summary>

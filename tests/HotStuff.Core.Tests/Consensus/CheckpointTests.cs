@@ -1,5 +1,3 @@
-using HotStuff.Crypto;
-
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>A replica that continues from a checkpoint, and evidence that it reports.</summary>

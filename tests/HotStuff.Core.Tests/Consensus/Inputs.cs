@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Crypto;
 using HotStuff.Simulation;
 
 namespace HotStuff.Consensus.Tests;

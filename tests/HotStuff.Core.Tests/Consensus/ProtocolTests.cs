@@ -1,4 +1,3 @@
-using HotStuff.Crypto;
 using HotStuff.Simulation;
 using static HotStuff.Consensus.Tests.Scenario;
 

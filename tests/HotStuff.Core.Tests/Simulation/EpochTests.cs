@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
-using HotStuff.Consensus.Tests;
 using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;

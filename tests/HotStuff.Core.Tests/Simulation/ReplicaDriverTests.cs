@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Consensus.Tests;
 using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Consensus.Tests;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;

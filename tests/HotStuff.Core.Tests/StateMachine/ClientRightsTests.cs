@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using HotStuff.Consensus;
-using HotStuff.Testing;
 
 namespace HotStuff.StateMachine.Tests;
 

@@ -1,6 +1,5 @@
 using System.Security.AccessControl;
 using System.Security.Principal;
-using HotStuff.Configuration;
 
 namespace HotStuff.Storage.Tests;
 

@@ -1,11 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
-using HotStuff.Crypto.Tests;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
-using HotStuff.Storage;
 
 namespace HotStuff.Sync.Tests;
 

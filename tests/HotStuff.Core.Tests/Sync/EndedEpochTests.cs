@@ -1,4 +1,3 @@
-using HotStuff.Crypto.Tests;
 using static HotStuff.Sync.Tests.CatchUpRun;
 
 namespace HotStuff.Sync.Tests;

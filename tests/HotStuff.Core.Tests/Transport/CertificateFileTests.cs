@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using HotStuff.Crypto;
-using HotStuff.Crypto.Tests;
 
 namespace HotStuff.Transport.Tests;
 

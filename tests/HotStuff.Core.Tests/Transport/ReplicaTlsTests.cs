@@ -5,8 +5,6 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
-using HotStuff.Crypto.Tests;
 
 namespace HotStuff.Transport.Tests;
 

@@ -3,7 +3,6 @@ using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

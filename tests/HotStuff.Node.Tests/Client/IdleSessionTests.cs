@@ -2,7 +2,6 @@ using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

@@ -1,7 +1,6 @@
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

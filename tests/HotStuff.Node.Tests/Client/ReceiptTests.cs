@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

@@ -5,7 +5,6 @@ using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

@@ -2,7 +2,6 @@ using System.Text;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

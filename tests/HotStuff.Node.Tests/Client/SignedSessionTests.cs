@@ -1,6 +1,5 @@
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

@@ -1,7 +1,6 @@
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 

@@ -1,9 +1,6 @@
 using System.Buffers;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 using HotStuff.Typed;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using HotStuff.Offline;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,12 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net;
-using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Hosting.Tests.Support;
-using HotStuff.StateMachine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

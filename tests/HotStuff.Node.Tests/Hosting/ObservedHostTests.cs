@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using HotStuff.Client;
 using HotStuff.Hosting.Tests.Support;
 using HotStuff.Operator;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Crypto;
 using HotStuff.Hosting.Tests.Support;
 using HotStuff.Signer;

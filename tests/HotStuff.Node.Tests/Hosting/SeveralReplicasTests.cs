@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Hosting.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Hosting.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;

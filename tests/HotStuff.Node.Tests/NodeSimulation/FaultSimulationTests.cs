@@ -1,4 +1,3 @@
-using HotStuff.TestKit;
 using HotStuff.Typed;
 
 namespace HotStuff.NodeSimulation.Tests;

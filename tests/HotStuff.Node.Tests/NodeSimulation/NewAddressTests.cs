@@ -1,4 +1,3 @@
-using HotStuff.Configuration;
 using HotStuff.Crypto;
 
 namespace HotStuff.NodeSimulation.Tests;

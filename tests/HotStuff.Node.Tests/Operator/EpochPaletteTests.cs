@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;

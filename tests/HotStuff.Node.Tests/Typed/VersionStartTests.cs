@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using HotStuff.Configuration;
 using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 

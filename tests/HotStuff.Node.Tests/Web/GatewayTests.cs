@@ -2,9 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 

@@ -1,10 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Akka.Configuration;
-using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 

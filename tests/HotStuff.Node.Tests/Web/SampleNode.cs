@@ -1,9 +1,7 @@
 using Akka.Actor;
-using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 

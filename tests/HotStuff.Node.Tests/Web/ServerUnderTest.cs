@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.Client;
 using HotStuff.Cluster;
 
 namespace HotStuff.Web.Tests;

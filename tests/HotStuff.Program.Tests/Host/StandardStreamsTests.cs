@@ -38,6 +38,7 @@ public sealed class StandardStreamsTests
         var program = Path.Combine(HotStuffProcess.Folder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
         using var process = TestProcess.Start(new ProcessStartInfo(program, arguments)
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -1,7 +1,3 @@
-using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
-
 namespace HotStuff.Persistence.Tests;
 
 [Trait("Run", "long")]

@@ -3,7 +3,6 @@ using Akka.Event;
 using HotStuff.Client;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

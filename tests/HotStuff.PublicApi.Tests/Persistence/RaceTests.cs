@@ -2,7 +2,6 @@ using System.Buffers;
 using Akka.Streams.Dsl;
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

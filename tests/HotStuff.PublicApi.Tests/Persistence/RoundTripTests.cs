@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -3,7 +3,6 @@ using Akka.Hosting;
 using Akka.Serialization;
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

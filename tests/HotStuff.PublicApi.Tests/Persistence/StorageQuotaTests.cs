@@ -1,6 +1,5 @@
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -2,8 +2,6 @@ using System.Numerics;
 using System.Security.Cryptography;
 using CsCheck;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
-using HotStuff.Signatures;
 using NSec.Cryptography;
 using static HotStuff.Curves.Tests.Curve25519.Numbers;
 

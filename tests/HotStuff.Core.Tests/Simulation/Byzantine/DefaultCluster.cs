@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Simulation.Tests;
 

@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
-using HotStuff.Storage;
 
 namespace HotStuff.Simulation.Tests;
 

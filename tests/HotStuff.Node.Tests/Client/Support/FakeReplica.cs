@@ -5,7 +5,6 @@ using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests.Support;
 

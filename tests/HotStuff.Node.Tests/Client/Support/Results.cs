@@ -1,6 +1,5 @@
 using System.Buffers;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests.Support;
 

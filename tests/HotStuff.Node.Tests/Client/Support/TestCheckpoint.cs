@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests.Support;
 

@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;

@@ -3,7 +3,6 @@ using Akka.Actor;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,5 +1,4 @@
 using System.Text;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Cluster.Tests.DraftingChain;

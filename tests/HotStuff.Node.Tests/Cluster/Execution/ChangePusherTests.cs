@@ -4,7 +4,6 @@ using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

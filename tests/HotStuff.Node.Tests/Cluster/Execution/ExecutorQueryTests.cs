@@ -4,7 +4,6 @@ using Akka.Actor;
 using Google.Protobuf;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Text;
-using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

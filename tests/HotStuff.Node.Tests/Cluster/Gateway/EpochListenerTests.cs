@@ -1,6 +1,5 @@
 using CsCheck;
 using Google.Protobuf;
-using HotStuff.Client;
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;

@@ -1,12 +1,10 @@
 using Akka.Actor;
 using Akka.TestKit;
-using HotStuff.Client;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Json;
 using HotStuff.Consensus;
 using HotStuff.Offline;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

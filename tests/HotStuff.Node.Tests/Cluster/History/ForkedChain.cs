@@ -3,7 +3,6 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
 using HotStuff.Offline;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,10 +1,8 @@
 using System.Buffers;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
 using HotStuff.Offline;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

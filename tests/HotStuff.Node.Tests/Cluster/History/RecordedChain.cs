@@ -1,8 +1,6 @@
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Net;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

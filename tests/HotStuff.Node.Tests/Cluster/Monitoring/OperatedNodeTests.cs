@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using HotStuff.Client;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

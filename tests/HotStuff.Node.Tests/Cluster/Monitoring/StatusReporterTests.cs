@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;

@@ -1,6 +1,3 @@
-using HotStuff.Client;
-using HotStuff.StateMachine;
-
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Clients of real nodes whose membership changes.</summary>

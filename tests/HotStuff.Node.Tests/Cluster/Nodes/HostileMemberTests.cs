@@ -1,4 +1,3 @@
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

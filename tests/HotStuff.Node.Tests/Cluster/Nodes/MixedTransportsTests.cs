@@ -1,5 +1,3 @@
-using HotStuff.StateMachine;
-
 namespace HotStuff.Cluster.Tests;
 
 public sealed class MixedTransportsTests

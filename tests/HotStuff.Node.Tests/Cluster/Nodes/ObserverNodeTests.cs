@@ -1,7 +1,5 @@
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,7 +1,5 @@
 using System.Net;
-using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

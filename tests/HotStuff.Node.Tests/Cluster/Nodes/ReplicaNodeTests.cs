@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

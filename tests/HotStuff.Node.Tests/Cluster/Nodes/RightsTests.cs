@@ -1,8 +1,6 @@
-using HotStuff.Client;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

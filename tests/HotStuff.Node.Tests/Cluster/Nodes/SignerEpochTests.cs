@@ -1,7 +1,6 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Signer;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,9 +1,7 @@
 using Akka.Configuration;
-using HotStuff.Client;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

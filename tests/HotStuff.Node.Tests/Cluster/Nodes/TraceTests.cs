@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

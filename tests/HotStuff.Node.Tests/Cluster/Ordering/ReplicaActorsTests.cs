@@ -1,7 +1,6 @@
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.TestKit;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;

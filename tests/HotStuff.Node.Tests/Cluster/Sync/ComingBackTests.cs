@@ -1,8 +1,6 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 using HotStuff.Storage;
-using HotStuff.TestKit;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Hosting.Tests.Support;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
-using Akka.TestKit.Xunit2;
 using Google.Protobuf;
 using HotStuff.Cluster;
 using HotStuff.Consensus;

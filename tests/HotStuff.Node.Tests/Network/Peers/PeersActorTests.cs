@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Storage;

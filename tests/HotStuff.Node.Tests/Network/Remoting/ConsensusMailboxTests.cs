@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using HotStuff.Cluster;
 
 namespace HotStuff.Network.Tests;

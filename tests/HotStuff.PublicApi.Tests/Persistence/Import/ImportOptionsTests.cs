@@ -3,7 +3,6 @@ using Akka.Persistence.Fsm;
 using Akka.Streams.Dsl;
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -4,7 +4,6 @@ using Akka.Persistence.Sql;
 using Akka.Serialization;
 using HotStuff.Client;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 using Microsoft.Data.Sqlite;
 using Sharding;
 

@@ -1,9 +1,6 @@
 using System.Diagnostics;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
-using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Sharding;
 using Xunit.Abstractions;

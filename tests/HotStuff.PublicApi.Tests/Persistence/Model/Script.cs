@@ -1,8 +1,5 @@
 using Akka.Coordination;
 using Akka.Streams.Dsl;
-using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

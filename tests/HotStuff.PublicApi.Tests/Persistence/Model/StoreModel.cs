@@ -1,7 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

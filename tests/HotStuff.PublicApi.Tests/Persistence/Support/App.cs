@@ -6,8 +6,6 @@ using Akka.Coordination;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

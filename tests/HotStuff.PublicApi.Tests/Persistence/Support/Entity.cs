@@ -1,7 +1,3 @@
-using HotStuff.Client;
-using HotStuff.StateMachine;
-using HotStuff.TestKit;
-
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>A persistent actor, with what it recovered. Its methods return "ok", or the kind and text of the error.</summary>

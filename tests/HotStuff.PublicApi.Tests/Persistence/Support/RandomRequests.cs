@@ -1,9 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 

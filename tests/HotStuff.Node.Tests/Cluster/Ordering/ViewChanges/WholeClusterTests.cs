@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.TestKit;
 using Kind = HotStuff.TestKit.ReplicaMessageKind;
 
 namespace HotStuff.Cluster.Tests.ViewChanges;
