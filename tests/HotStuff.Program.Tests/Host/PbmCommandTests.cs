@@ -4,6 +4,8 @@ namespace HotStuff.Host.Tests;
 
 /// <summary>Operator commands where no node is needed.</summary>
 [Collection(nameof(NodeLog))]
+[Collection(nameof(Alone))]
+[ReplacesConsole]
 public sealed class PbmCommandTests
 {
     [Theory]

@@ -10,6 +10,8 @@ namespace HotStuff.Host.Tests.Running;
 
 [Collection(nameof(NodeLog))]
 [Trait("Run", "long")]
+[Collection(nameof(Alone))]
+[ReplacesConsole]
 public sealed class BrokenStateMachineTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
