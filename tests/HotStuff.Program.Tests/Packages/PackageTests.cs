@@ -165,6 +165,11 @@ public sealed partial class PackageTests(PackageFolder folder)
     }
 
     [Fact]
+    public void Packing_changes_only_the_version_in_the_Dockerfile_of_the_template() => Assert.Equal(
+        Checkout.Read("templates/HotStuff.Templates/Service/Dockerfile").Replace("VERSION", folder.Version, StringComparison.Ordinal),
+        folder.Read("HotStuff.Templates", "content/Service/Dockerfile"));
+
+    [Fact]
     public async Task A_service_made_from_the_template_builds_and_has_the_analyzer()
     {
         var shell = folder.Shell();
