@@ -49,7 +49,8 @@ internal static class RocksLibrary
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, $"{name}.{extension}", options)
                 .Concat(Directory.EnumerateFiles(folder, $"{name}-*.{extension}", options)))
-            .FirstOrDefault(file => !IsCopy(file, Path.Combine(AppContext.BaseDirectory, Path.GetRelativePath(directory, file))));
+            .FirstOrDefault(file =>
+                !searched.Any(own => IsCopy(file, Path.Combine(AppContext.BaseDirectory, own, Path.GetFileName(file)))));
         if (found is not null)
             throw StoreErrors.ForeignLibrary(found);
     }

@@ -65,6 +65,8 @@ public sealed class RocksLibraryTests : IDisposable
         var copy = Path.Combine(Directory.CreateDirectory(Path.Combine(_directory.Path, folder)).FullName, LibraryName);
         var library = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, folder, LibraryName));
         File.WriteAllBytes(copy, library);
+        // A program that is built for one platform has the library in its top folder.
+        File.WriteAllBytes(_directory.File(LibraryName), library);
         RocksLibrary.RequireNoLibraryIn(_directory.Path);
 
         library[^1] ^= 1;
