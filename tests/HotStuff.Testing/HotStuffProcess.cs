@@ -96,5 +96,5 @@ public sealed record ProcessResult(int ExitCode, string Output, string Error)
         return Output;
     }
 
-    private static string WithUnixLineEnds(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+    internal static string WithUnixLineEnds(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 }

@@ -13,5 +13,6 @@ public static class OpenFile
         return content.ToArray();
     }
 
-    public static string ReadText(string path) => Encoding.UTF8.GetString(ReadBytes(path));
+    /// <summary>The text, with the line ends of Unix on every platform.</summary>
+    public static string ReadText(string path) => ProcessResult.WithUnixLineEnds(Encoding.UTF8.GetString(ReadBytes(path)));
 }

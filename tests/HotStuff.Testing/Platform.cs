@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Reflection;
 using System.Security.Cryptography;
+using Xunit.Sdk;
 
 namespace HotStuff.Testing;
 
@@ -21,6 +23,19 @@ public sealed class PlatformTheoryAttribute(Needs needs) : TheoryAttribute
     public Needs Needs => needs;
 
     public override string? Skip => Platform.SkipReason(needs);
+}
+
+/// <summary>A row of a theory that is reported as skipped on a platform that cannot run it.</summary>
+[AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
+public sealed class PlatformDataAttribute(Needs needs, params object?[] values) : DataAttribute
+{
+    public Needs Needs => needs;
+
+    public IReadOnlyList<object?> Values => values;
+
+    public override string? Skip => Platform.SkipReason(needs);
+
+    public override IEnumerable<object?[]> GetData(MethodInfo testMethod) => [values];
 }
 
 /// <summary>Probes each feature of the platform once.</summary>

@@ -50,7 +50,7 @@ public sealed class RunningHostTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_host_with_a_signer_is_disposed_without_an_exception()
     {
         var socket = _chain.File("signer.sock");

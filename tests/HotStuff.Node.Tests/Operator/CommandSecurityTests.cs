@@ -29,7 +29,7 @@ public sealed class CommandSecurityTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Both_sides_show_certificates_that_the_other_trusts()
     {
         await using var host = await StartAsync();
@@ -39,7 +39,7 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.Equal("info", ResultText.Lines((await client.RunAsync(["log", "level"], _ => { }))!).First());
     }
 
-    [Theory]
+    [PlatformTheory(Needs.Ecdsa)]
     [InlineData(null)]
     [InlineData("thief")]
     public async Task A_caller_without_a_trusted_certificate_is_rejected(string? name)
@@ -52,7 +52,7 @@ public sealed class CommandSecurityTests : IDisposable
         await host.EndOfConnectionsAsync();
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Replaced_trusted_certificates_are_used_without_a_restart()
     {
         var time = new ManualTime(DateTimeOffset.UtcNow);
@@ -67,7 +67,7 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.NotNull(await client.RunAsync(["log", "level"], _ => { }));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Issuer_URLs_in_a_certificate_are_never_fetched()
     {
         using var address = new IssuerAddress();
@@ -89,7 +89,7 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.False(address.WasAsked);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_node_whose_certificate_is_not_trusted_is_told_nothing()
     {
         await using var host = await StartAsync();
@@ -100,7 +100,7 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.StartsWith($"the TLS handshake with 127.0.0.1:{host.Port} failed: ", problem.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_caller_without_TLS_is_told_which_options_to_try()
     {
         await using var host = await StartAsync();
@@ -110,7 +110,7 @@ public sealed class CommandSecurityTests : IDisposable
         Assert.Contains("whether it requires TLS (--trust, --certificate)", problem.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Trusted_certificates_are_enough_to_listen_beyond_this_machine_and_a_certificate_of_the_node_alone_is_not()
     {
         await using var host = await StartAsync(options => options with { Host = "0.0.0.0" });
@@ -119,7 +119,7 @@ public sealed class CommandSecurityTests : IDisposable
         await Assert.ThrowsAsync<Cluster.SettingsException>(() => TestHost.StartAsync(options => options with { Host = "0.0.0.0", Security = security }));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public void Invalid_certificate_files_fail_with_one_line()
     {
         File.WriteAllText(InDirectory("empty.pem"), "");

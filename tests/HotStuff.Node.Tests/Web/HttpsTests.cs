@@ -13,7 +13,7 @@ public sealed class HttpsTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task With_a_certificate_the_port_speaks_https_and_nothing_else()
     {
         var (certificate, key, thumbprint) = WriteCertificate();
@@ -33,7 +33,7 @@ public sealed class HttpsTests : IDisposable
         Assert.InRange(node.Expiries[Expiring.HttpCertificate](), DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(2));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_certificate_without_its_key_is_refused()
     {
         var (certificate, key, _) = WriteCertificate();

@@ -22,9 +22,9 @@ public sealed class DefaultChainTests : IDisposable
     [Fact]
     public void The_library_creates_the_default_chain() => Assert.Equal(Expected, TermsOf(KeyGenerator.Create("test", 4).Genesis));
 
-    [PlatformTheory(Needs.Ecdsa)]
+    [Theory]
     [InlineData("genesis.json", "keygen")]
-    [InlineData("operator/genesis.json", "provision", "--hosts", "a", "--open")]
+    [PlatformData(Needs.Ecdsa, "operator/genesis.json", "provision", "--hosts", "a", "--open")]
     public async Task A_command_creates_the_default_chain(string genesis, params string[] command)
     {
         await RunAsync([.. command, "--out", _directory.File("out")]);

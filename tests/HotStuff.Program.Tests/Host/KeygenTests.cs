@@ -22,12 +22,12 @@ public sealed class KeygenTests
         }
     }
 
-    [PlatformTheory(Needs.Ecdsa)]
+    [Theory]
     [InlineData(true, "genesis.json", "keygen")]
     [InlineData(true, "genesis.json", "keygen", "--wide")]
     [InlineData(false, "genesis.json", "keygen", "--checkpoints", "whole")]
-    [InlineData(true, "operator/genesis.json", "provision", "--hosts", "a")]
-    [InlineData(false, "operator/genesis.json", "provision", "--hosts", "a", "--checkpoints", "whole")]
+    [PlatformData(Needs.Ecdsa, true, "operator/genesis.json", "provision", "--hosts", "a")]
+    [PlatformData(Needs.Ecdsa, false, "operator/genesis.json", "provision", "--hosts", "a", "--checkpoints", "whole")]
     public async Task A_new_chain_has_incremental_snapshots_by_default(bool isPaged, string genesis, params string[] command)
     {
         using var directory = new TemporaryDirectory();

@@ -4,6 +4,8 @@ namespace HotStuff.Host.Tests;
 
 public sealed class LogFileTests : IDisposable
 {
+    private static readonly int TwoLines = 2 * $"no 1{Environment.NewLine}".Length;
+
     private readonly TemporaryDirectory _directory = new();
     private readonly string _path;
 
@@ -16,7 +18,7 @@ public sealed class LogFileTests : IDisposable
     {
         NodeLog.Note(_path, "waiting: the signer is away");
 
-        Assert.EndsWith(" WRN node waiting: the signer is away\n", File.ReadAllText(_path), StringComparison.Ordinal);
+        Assert.EndsWith(" WRN node waiting: the signer is away\n", OpenFile.ReadText(_path), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -24,11 +26,11 @@ public sealed class LogFileTests : IDisposable
     {
         using var log = new LogFile(_path, new LogFileSettings());
         log.WriteLine("before");
-        File.WriteAllText(_path, "");
+        File.Open(_path, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite).Dispose();
 
         log.WriteLine("after");
 
-        Assert.Equal("after\n", File.ReadAllText(_path));
+        Assert.Equal("after\n", OpenFile.ReadText(_path));
     }
 
     [Fact]
@@ -44,9 +46,9 @@ public sealed class LogFileTests : IDisposable
         File.Delete(_path);
         log.WriteLine("four");
 
-        Assert.Equal("one\n", File.ReadAllText(_directory.File("node.log.1")));
-        Assert.Equal("two\n", File.ReadAllText(_directory.File("node.log.2")));
-        Assert.Equal("four\n", File.ReadAllText(_path));
+        Assert.Equal("one\n", OpenFile.ReadText(_directory.File("node.log.1")));
+        Assert.Equal("two\n", OpenFile.ReadText(_directory.File("node.log.2")));
+        Assert.Equal("four\n", OpenFile.ReadText(_path));
     }
 
     [Fact]
@@ -57,30 +59,30 @@ public sealed class LogFileTests : IDisposable
         using (var log = new LogFile(_path, new LogFileSettings()))
             log.WriteLine("of today");
 
-        Assert.Equal("of yesterday\nof today\n", File.ReadAllText(_path));
+        Assert.Equal("of yesterday\nof today\n", OpenFile.ReadText(_path));
     }
 
     [Fact]
     public void A_full_file_is_rotated_and_the_oldest_is_removed()
     {
-        using var log = new LogFile(_path, new LogFileSettings(MaxBytes: 10, MaxFiles: 3));
+        using var log = new LogFile(_path, new LogFileSettings(MaxBytes: TwoLines, MaxFiles: 3));
         for (var i = 1; i <= 9; i++)
             log.WriteLine($"no {i}");
 
-        Assert.Equal("no 9\n", File.ReadAllText(_path));
-        Assert.Equal("no 7\nno 8\n", File.ReadAllText(_path + ".old-1"));
-        Assert.Equal("no 5\nno 6\n", File.ReadAllText(_path + ".old-2"));
+        Assert.Equal("no 9\n", OpenFile.ReadText(_path));
+        Assert.Equal("no 7\nno 8\n", OpenFile.ReadText(_path + ".old-1"));
+        Assert.Equal("no 5\nno 6\n", OpenFile.ReadText(_path + ".old-2"));
         Assert.Equal(3, Directory.GetFiles(_directory.Path).Length);
     }
 
     [Fact]
     public void A_single_file_starts_over_when_it_is_full()
     {
-        using var log = new LogFile(_path, new LogFileSettings(MaxBytes: 10));
+        using var log = new LogFile(_path, new LogFileSettings(MaxBytes: TwoLines));
         for (var i = 1; i <= 3; i++)
             log.WriteLine($"no {i}");
 
-        Assert.Equal("no 3\n", File.ReadAllText(_path));
+        Assert.Equal("no 3\n", OpenFile.ReadText(_path));
         Assert.Single(Directory.GetFiles(_directory.Path));
     }
 }

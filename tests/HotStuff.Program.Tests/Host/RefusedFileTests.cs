@@ -19,10 +19,10 @@ public sealed class RefusedFileTests : IDisposable
     {
         var missing = _directory.File("missing");
 
-        var refusal = await RefusalAsync(command, $"{key} = \"{missing}\"");
+        var refusal = await RefusalAsync(command, $"{key} = {HoconPath.Quote(missing)}");
 
         Assert.Equal($"{missing}: cannot read the file: there is no such file", refusal);
-        Assert.EndsWith($" FTL node {refusal}\n", await File.ReadAllTextAsync(Log), StringComparison.Ordinal);
+        Assert.EndsWith($" FTL node {refusal}\n", OpenFile.ReadText(Log), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -34,13 +34,13 @@ public sealed class RefusedFileTests : IDisposable
         var refusal = await RefusalAsync("node", setting);
 
         Assert.StartsWith(problem, refusal, StringComparison.Ordinal);
-        Assert.EndsWith($" FTL node {refusal}\n", await File.ReadAllTextAsync(Log), StringComparison.Ordinal);
+        Assert.EndsWith($" FTL node {refusal}\n", OpenFile.ReadText(Log), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_directory_in_place_of_a_file_is_reported_as_a_directory() => Assert.Equal(
         $"{_directory.Path}: cannot read the file: it is a directory; allowed: a file",
-        await RefusalAsync("node", $"genesis-file = \"{_directory.Path}\""));
+        await RefusalAsync("node", $"genesis-file = {HoconPath.Quote(_directory.Path)}"));
 
     /// <summary>Two-byte characters count twice.</summary>
     [Fact]
@@ -52,7 +52,7 @@ public sealed class RefusedFileTests : IDisposable
     private async Task<string> RefusalAsync(string command, string setting)
     {
         var file = _directory.File("node.conf");
-        await File.WriteAllTextAsync(file, $"hotstuff {{ log-file.path = \"{Log}\", {setting} }}");
+        await File.WriteAllTextAsync(file, $"hotstuff {{ log-file.path = {HoconPath.Quote(Log)}, {setting} }}");
         return (await InProcess.RunAsync(command, "--config", file)).FailedWith(2)["hotstuff: ".Length..];
     }
 }

@@ -26,7 +26,7 @@ public sealed class CommandLineTests : IDisposable
             Assert.Contains("has events", (await RunAsync("up --dir @ --machine kv")).FailedWith(2));
             (await RunAsync("down --dir @")).Succeeded();
             // Only the data directory names the state machine now.
-            await File.WriteAllTextAsync(_folder.File("node.conf"), $"hotstuff {{ state.store = disk, archive-directory = \"{_folder.File("archive")}\" }}");
+            await File.WriteAllTextAsync(_folder.File("node.conf"), $"hotstuff {{ state.store = disk, archive-directory = {HoconPath.Quote(_folder.File("archive"))} }}");
             (await RunAsync("up --dir @")).Succeeded();
             await using (var app = App.Of(_folder.File("genesis.json")))
                 Assert.True(await app.RecoverAsync("a") is { Snapshot: byte[] { Length: 200_000 }, Events: ["greeting"] });

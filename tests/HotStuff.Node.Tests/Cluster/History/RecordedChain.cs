@@ -39,7 +39,7 @@ public sealed class RecordedChain : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await Nodes.StartAsync(0, $"archive-directory = \"{Archive}\"", durable: true);
+        await Nodes.StartAsync(0, $"archive-directory = {HoconPath.Quote(Archive)}", durable: true);
         await Nodes.StartAsync(1, $"backup-keys = [\"{ListedKey}\"]", durable: true);
         await Nodes.StartAsync(2, durable: true);
         await Nodes.StartAsync(3, durable: true);

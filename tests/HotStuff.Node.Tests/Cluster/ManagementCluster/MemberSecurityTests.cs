@@ -19,11 +19,11 @@ public sealed class MemberSecurityTests : IDisposable
 
     public void Dispose() => _sockets.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Replicas_recognize_each_other_by_their_keys() =>
         Assert.True(await MeetAsync(Replica(0), Replica(3)));
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Seeds_and_replicas_recognize_each_other_by_the_secret()
     {
         Assert.True(await MeetAsync(Seed(Secret), Replica(3, Secret)));
@@ -31,7 +31,7 @@ public sealed class MemberSecurityTests : IDisposable
         Assert.True(await MeetAsync(Seed(Secret), Seed(Secret)));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_caller_with_neither_key_nor_secret_is_rejected()
     {
         Assert.False(await MeetAsync(Seed(new MemberSecret("another-secret-of-16")), Replica(3, Secret)));
@@ -62,7 +62,7 @@ public sealed class MemberSecurityTests : IDisposable
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, "correct-horse-battery-staple");
         var port = PeerPorts.Next();
-        var settings = $$"""tls = required, ops { enabled = on, secret-file = "{{file}}", seeds = ["127.0.0.1:{{port}}"] }""";
+        var settings = $$"""tls = required, ops { enabled = on, secret-file = {{HoconPath.Quote(file)}}, seeds = ["127.0.0.1:{{port}}"] }""";
         await using var nodes = new TestNodes(2) { Tls = TlsMode.Required };
         var own = ConfigurationFactory.ParseString($"hotstuff {{ log-level = off, ops.port = {port}, {settings} }}");
         await using var seed = OpsSeed.Start(NodeSettings.From(own.WithFallback(NodeConfiguration.Reference)), []);

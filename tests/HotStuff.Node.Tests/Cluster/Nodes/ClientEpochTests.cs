@@ -100,7 +100,7 @@ public sealed class ClientEpochTests
         Assert.Equal(present.Committee.Members, invited.Select(answer => answer.Replica));
         Assert.All(invited, answer => Assert.Contains("approvals", answer.Problem, StringComparison.Ordinal));
         foreach (var member in members.Where(member => !nodes.Nodes.ContainsKey(member)))
-            await nodes.StartAsync(member, $"{Settings}, next-epoch-file = \"{file}\"");
+            await nodes.StartAsync(member, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");
         var executed = (await nodes.Nodes[0].ReportAsync(false, default)).Status.Executed;
         await Eventually.Holds(async () =>
         {

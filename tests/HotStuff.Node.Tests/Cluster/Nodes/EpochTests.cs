@@ -33,7 +33,7 @@ public sealed class EpochTests
         var draft = Crypto.NextEpoch.Draft(present, next.Configuration.Validators, commitments: next.Configuration.Commitments).Merge(next);
         foreach (var node in nodes.Nodes.Values)
             Assert.Contains("approvals", node.Propose(nodes.Unapproved(next)), StringComparison.Ordinal);
-        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = \"{file}\"", durable: durable);
+        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}", durable: durable);
         await Eventually.Holds(async () => (await nodes.Nodes[4].ReportAsync(false, default)).Status.CommandsExecuted == 10);
 
         await Eventually.Holds(() => nodes.Nodes[1].Propose(draft) is null);
@@ -138,7 +138,7 @@ public sealed class EpochTests
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
         await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
         await nodes.Nodes[3].StopAsync();
-        await nodes.StartAsync(3, $"{Settings}, next-epoch-file = \"{file}\"");
+        await nodes.StartAsync(3, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");
 
         await Eventually.Holds(async () => (await nodes.Nodes[3].ReportAsync(false, default)).Status.CommandsExecuted == 2);
         Assert.NotEqual(nodes.Genesis.Commitments[0], nodes.Nodes[3].Configuration.Commitments[0]);
@@ -200,7 +200,7 @@ public sealed class EpochTests
                 next.Save(file);
                 foreach (var node in nodes.Nodes.Values)
                     node.Propose(nodes.Unapproved(next));
-                await nodes.StartAsync(4, $"{Settings}, next-epoch-file = \"{file}\"");
+                await nodes.StartAsync(4, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");
             }
 
             await Eventually.Holds(() =>
@@ -214,7 +214,7 @@ public sealed class EpochTests
         }
 
         await nodes.Nodes[4].StopAsync();
-        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = \"{file}\"");
+        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");
 
         await Eventually.Holds(() => nodes.Nodes[4].Configuration.Epoch == new Epoch(2));
         await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));

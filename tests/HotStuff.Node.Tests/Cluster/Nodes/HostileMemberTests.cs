@@ -43,7 +43,7 @@ public sealed class HostileMemberTests
 
         var file = Path.Combine(nodes.Directory, "next.json");
         real.Save(file);
-        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = \"{file}\"");
+        await nodes.StartAsync(4, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");
         var submission = new EpochSubmission(nodes.ClientOptions, real, Bound);
 
         Assert.Null((await submission.ProposeAsync(Bound, default)).Reason);

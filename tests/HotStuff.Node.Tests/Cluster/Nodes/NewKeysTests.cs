@@ -36,7 +36,7 @@ public sealed class NewKeysTests
         foreach (var named in (string[])[file, ""])
         {
             await nodes.Nodes[3].StopAsync();
-            var back = await nodes.StartAsync(3, $"{Settings}, next-epoch-file = \"{named}\"");
+            var back = await nodes.StartAsync(3, $"{Settings}, next-epoch-file = {HoconPath.Quote(named)}");
             await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(1));
         }
     }
@@ -137,7 +137,7 @@ public sealed class NewKeysTests
         var next = nodes.Rotate(nodes.Nodes[0].Configuration, 3);
         var file = Path.Combine(nodes.Directory, "present.json");
         next.Save(file);
-        var withFile = $"{Settings}, next-epoch-file = \"{file}\"";
+        var withFile = $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}";
         Assert.Null(nodes.Nodes[1].Propose(next));
         await StopInNewEpochAsync();
 

@@ -111,7 +111,7 @@ public sealed class ObserverNodeTests
     {
         var file = Path.Combine(nodes.Directory, "next.json");
         draft.Save(file);
-        return $"{Settings}, next-epoch-file = \"{file}\"";
+        return $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}";
     }
 
     private static async Task BeginAsync(TestNodes nodes, NextEpoch next)

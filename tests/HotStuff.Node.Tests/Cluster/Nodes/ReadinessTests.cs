@@ -31,7 +31,7 @@ public sealed class ReadinessTests
         var file = Path.Combine(nodes.Directory, "next.json");
         invitation.Save(file);
         _ = nodes.Nodes[0].Propose(invitation);
-        await nodes.StartAsync(2, $"next-epoch-file = \"{file}\"");
+        await nodes.StartAsync(2, $"next-epoch-file = {HoconPath.Quote(file)}");
 
         await nodes.Nodes[1].StopAsync();
 

@@ -15,7 +15,7 @@ public sealed class ReplicaNodeTests
         await nodes.StartAsync(0);
 
         var file = Path.Combine(nodes.Directory, "nowhere", "steps");
-        var refused = await Assert.ThrowsAsync<SettingsException>(() => nodes.StartAsync(0, $"record-file = \"{file}\""));
+        var refused = await Assert.ThrowsAsync<SettingsException>(() => nodes.StartAsync(0, $"record-file = {HoconPath.Quote(file)}"));
 
         Assert.StartsWith($"hotstuff.record-file is '{file}'; it cannot be written: ", refused.Message, StringComparison.Ordinal);
     }

@@ -9,7 +9,7 @@ public sealed class SignerEpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
 
-    [Fact]
+    [PlatformFact(Needs.UnixSockets)]
     public async Task A_node_with_a_signer_adopts_new_keys_in_their_epoch_approves_none_itself_and_is_not_ready_without_them()
     {
         await using var nodes = new TestNodes(4);

@@ -48,8 +48,8 @@ internal sealed class TestNodes : IAsyncDisposable
               log-level = off
               tls = {{Tls}}
               durability = {{(durable ? "os" : "memory")}}
-              key-file = "{{KeyFile(index)}}"
-              data-directory = "{{Path.Combine(Directory, $"r{index}")}}"
+              key-file = {{HoconPath.Quote(KeyFile(index))}}
+              data-directory = {{HoconPath.Quote(Path.Combine(Directory, $"r{index}"))}}
               ops { enabled = off, leave-timeout = 5 s }
             }
             """).WithFallback(NodeConfiguration.Reference);

@@ -73,7 +73,7 @@ public sealed class WrongKeyTests
     {
         var file = Path.Combine(nodes.Directory, $"{draft.Digest}.json");
         draft.Save(file);
-        return $"next-epoch-file = \"{file}\"";
+        return $"next-epoch-file = {HoconPath.Quote(file)}";
     }
 
     private static Task WhenConnectedAsync(IOperatedNode node, NextEpoch draft) => Eventually.Holds(

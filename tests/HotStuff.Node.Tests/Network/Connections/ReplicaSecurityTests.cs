@@ -18,14 +18,14 @@ public sealed class ReplicaSecurityTests : IDisposable
 
     public void Dispose() => _sockets.Dispose();
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Replicas_identify_each_other()
     {
         var (near, far) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), Of(1, TlsMode.Required));
         Assert.Equal((new ReplicaId(1), new ReplicaId(0)), (near.Proof?.Replica, far.Proof?.Replica));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_unexpected_replica_at_an_address_is_rejected()
     {
         var (near, _) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), Of(2, TlsMode.Required));
@@ -63,7 +63,7 @@ public sealed class ReplicaSecurityTests : IDisposable
         Assert.Equal([1, 2, 3, 4, 5], read);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_replica_with_a_key_that_is_not_known_is_a_stranger()
     {
         var others = KeyGenerator.Create("secure", 4).Keys;
@@ -79,7 +79,7 @@ public sealed class ReplicaSecurityTests : IDisposable
         Assert.Null(near.Proof?.Replica);
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task A_peer_without_TLS_gets_plaintext_for_a_minute_on_chains_that_allow_such_peers()
     {
         var time = new ManualTime();

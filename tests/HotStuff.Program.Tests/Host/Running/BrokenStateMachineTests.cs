@@ -26,7 +26,7 @@ public sealed class BrokenStateMachineTests : IDisposable
         var (genesis, keys) = KeyGenerator.Create("broken", 1, address: PortPlan.From(FreePorts.BasePort(1)).Local);
         using var signer = keys[0].CreateSigner();
         var settings = NodeSettings.From(ConfigurationFactory
-            .ParseString($"hotstuff {{ durability = os, ops.enabled = off, data-directory = \"{_directory.File("data")}\" }}")
+            .ParseString($"hotstuff {{ durability = os, ops.enabled = off, data-directory = {HoconPath.Quote(_directory.File("data"))} }}")
             .WithFallback(NodeConfiguration.Reference));
         if (isSerilog)
             settings = NodeLog.WithActors(settings);

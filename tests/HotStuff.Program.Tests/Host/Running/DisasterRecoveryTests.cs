@@ -12,7 +12,7 @@ public sealed class DisasterRecoveryTests
         try
         {
             var (backup, epoch, data) = (cluster.File("a.backup"), cluster.File("epoch-1.json"), cluster.File("data/replica-0"));
-            await File.AppendAllTextAsync(cluster.File("node.conf"), $"\nhotstuff.archive-directory = \"{cluster.File("archive")}\"\n");
+            await File.AppendAllTextAsync(cluster.File("node.conf"), $"\nhotstuff.archive-directory = {HoconPath.Quote(cluster.File("archive"))}\n");
             (await cluster.RunAsync("down")).Succeeded();
             (await cluster.UpAsync()).Succeeded();
             await IncrementAsync(times: 8);

@@ -88,7 +88,7 @@ internal sealed class PidNamespaceFactAttribute : FactAttribute
 {
     public PidNamespaceFactAttribute()
     {
-        using var probe = Start(["/bin/true"]);
+        using var probe = OperatingSystem.IsLinux() ? Start(["/bin/true"]) : null;
         probe?.WaitForExit();
         if (probe?.ExitCode != 0)
             Skip = "needs a process namespace of its own (unshare --pid)";

@@ -116,7 +116,7 @@ public sealed class ImportTests : IAsyncLifetime
     public async Task Without_a_read_journal_and_with_snapshots_in_files_all_recoveries_are_the_same()
     {
         const string Files = "akka.persistence.snapshot-store.local";
-        var folder = $"{Files}.dir = \"{_folder.File("snapshots").Replace('\\', '/')}\"";
+        var folder = $"{Files}.dir = {HoconPath.Quote(_folder.File("snapshots"))}";
         var (old, app) = (await FillAsync($"{folder}\nakka.persistence.snapshot-store.plugin = {Files}"), Start(folder));
         // More than a page of deleted events, and more than a page after them.
         var entity = await old.RecoverAsync("unused");

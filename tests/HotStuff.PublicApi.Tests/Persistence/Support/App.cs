@@ -35,7 +35,7 @@ internal sealed class App : IAsyncDisposable
     public IActorRef Snapshots => Akka.Persistence.Persistence.Instance.Apply(System).SnapshotStoreFor("");
 
     public static App Of(string genesisFile, string settings = "") =>
-        new(null, $"akka.persistence.hotstuff.genesis-file = \"{genesisFile.Replace('\\', '/')}\"\n{settings}");
+        new(null, $"akka.persistence.hotstuff.genesis-file = {HoconPath.Quote(genesisFile)}\n{settings}");
 
     public Lease Lease(string owner) => LeaseProvider.Get(System).GetLease("lease", HotStuffPersistence.Lease.ConfigPath, owner);
 
