@@ -190,7 +190,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 await UsageProblemAsync($"{command} {name}"));
         }
 
-        Assert.Equal($"{_directory}/epoch-1.json: cannot read the file: there is no such file", await ProblemAsync($"{command} epoch-1.json"));
+        Assert.Equal($"{Path.Combine(_directory, "epoch-1.json")}: cannot read the file: there is no such file", await ProblemAsync($"{command} epoch-1.json"));
         Assert.Empty(Node.Done);
     }
 
@@ -252,8 +252,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json"));
         Assert.Equal(
             [
-                $"{_directory}/epoch-1.json: epoch 1 with r0, r1, r2, r4, digest {next.Digest}",
-                $"{_directory}/replica-4.key: private, for r4 only",
+                $"{Path.Combine(_directory, "epoch-1.json")}: epoch 1 with r0, r1, r2, r4, digest {next.Digest}",
+                $"{Path.Combine(_directory, "replica-4.key")}: private, for r4 only",
             ],
             lines[..2]);
         Assert.StartsWith("r4: on e.example with the ports 5053 (replicas), ", lines[2], StringComparison.Ordinal);
@@ -261,7 +261,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Assert.Equal(("chained", "e.example"), (next.Configuration.Protocol, next.Configuration.Validators[3].Address.Host));
         ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next.Configuration).Dispose();
         Assert.StartsWith(
-            $"{_directory}/epoch-1.json: the file already exists; remove it if ", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
+            $"{Path.Combine(_directory, "epoch-1.json")}: the file already exists; remove it if ", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -181,25 +181,36 @@ public sealed class AccessTests
         Assert.Equal(HttpStatusCode.OK, api.StatusCode);
     }
 
-    [Fact]
-    public void An_invalid_token_file_gives_a_one_line_error()
+    [PlatformFact(Needs.Unix)]
+    public void A_token_file_that_others_may_read_is_rejected()
     {
         var open = ServerUnderTest.WriteToken(mode: UnixFileMode.UserRead | UnixFileMode.GroupRead);
-        var brief = ServerUnderTest.WriteToken("short");
         try
         {
             Assert.Contains("chmod 600", Problem(open), StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(open);
+        }
+    }
+
+    [Fact]
+    public void An_invalid_token_file_gives_a_one_line_error()
+    {
+        var brief = ServerUnderTest.WriteToken("short");
+        try
+        {
             Assert.Contains("16 to 1024", Problem(brief), StringComparison.Ordinal);
             Assert.Contains("there is no such file", Problem(brief + ".none"), StringComparison.Ordinal);
         }
         finally
         {
-            File.Delete(open);
             File.Delete(brief);
         }
-
-        static string Problem(string file) => Assert.Throws<ConfigurationProblemException>(() => AccessToken.Load(file)).Message;
     }
+
+    private static string Problem(string file) => Assert.Throws<ConfigurationProblemException>(() => AccessToken.Load(file)).Message;
 
     private static Access Usual(string path) => path switch
     {

@@ -98,7 +98,9 @@ public sealed class ClientTracesTests : IDisposable
             await client.SubmitAsync(new byte[] { 2 });
 
         await Eventually.Holds(() => BytesBesideBatches(cluster[0]) >= before[0] + ContextBytes, "the contexts");
-        Assert.All([1, 2, 3], i => Assert.InRange(BytesBesideBatches(cluster[i]) - before[i], long.MinValue, ContextBytes));
+        // A replica that the client did not wait for may have counted the bytes of a batch that it has not recorded yet.
+        await Eventually.Holds(
+            () => Enumerable.Range(1, 3).All(i => BytesBesideBatches(cluster[i]) <= before[i] + ContextBytes), "no contexts at the others");
 
         static long BytesBesideBatches(FakeReplica replica) =>
             replica.Listener.BytesReceived - replica.Received.Sum(batch => FramingBytes + batch.Encoded.Length);

@@ -8,7 +8,7 @@ public sealed class EpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public Task A_replica_is_replaced_by_one_that_follows_the_chain_first() => ReplaceAsync(durable: false);
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class RelayTests
     };
 
     [PlatformTheory(Needs.SecondLoopback)]
-    [InlineData(TlsMode.Required, false)]
+    [PlatformData(Needs.Ecdsa, TlsMode.Required, false)]
     [InlineData(TlsMode.Off, true)]
     public async Task A_man_in_the_middle_reads_values_only_on_unencrypted_connections(TlsMode tls, bool isRead)
     {
