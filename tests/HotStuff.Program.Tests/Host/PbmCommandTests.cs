@@ -3,7 +3,6 @@ using HotStuff.Cluster;
 namespace HotStuff.Host.Tests;
 
 /// <summary>Operator commands where no node is needed.</summary>
-[Collection(nameof(NodeLog))]
 [Collection(nameof(Alone))]
 [ReplacesConsole]
 public sealed class PbmCommandTests

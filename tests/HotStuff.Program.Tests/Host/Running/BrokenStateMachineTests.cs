@@ -8,7 +8,6 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Host.Tests.Running;
 
-[Collection(nameof(NodeLog))]
 [Trait("Run", "long")]
 [Collection(nameof(Alone))]
 [ReplacesConsole]
