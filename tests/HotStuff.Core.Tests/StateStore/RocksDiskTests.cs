@@ -25,6 +25,28 @@ public sealed class RocksDiskTests : IDisposable
     }
 
     [Fact]
+    public void Checkpoints_are_deleted_under_one_name_while_the_live_database_has_their_files_open()
+    {
+        var disk = new RocksDisk(_directory.Path, cacheBytes: 1 << 20);
+        using (var live = disk.Open("live"))
+        {
+            using var batch = live.Begin(["progress"u8.ToArray()]);
+            batch.Commit();
+            for (var i = 0; i < 2; i++)
+            {
+                live.Link("pruned");
+                disk.Delete("pruned");
+            }
+
+            live.Link("pruned");
+        }
+
+        disk.Delete("pruned");
+
+        Assert.Equal(["live"], disk.Names);
+    }
+
+    [Fact]
     public void A_state_is_written_and_linked_in_a_directory_whose_name_is_not_ASCII()
     {
         var disk = new RocksDisk(Path.Combine(_directory.Path, "Jürgen 状態"), cacheBytes: 1 << 20);

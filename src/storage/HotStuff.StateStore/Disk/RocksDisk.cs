@@ -74,20 +74,13 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public void Delete(string name)
     {
-        var deleted = PathOf(name + Deleted);
         if (!Directory.Exists(PathOf(name)))
             return;
-        Change(() =>
-        {
-            if (Directory.Exists(deleted))
-                Directory.Delete(deleted, recursive: true);
-            Directory.Move(PathOf(name), deleted);
-        });
-        Try(() =>
-        {
-            Directory.Delete(deleted, recursive: true);
-            return true;
-        });
+        // On Windows, a deleted file can stay until its last handle is closed, and so does its directory. The next deletion tries again.
+        var deleted = Enumerable.Range(0, int.MaxValue).Select(number => PathOf($"{name}{Deleted}-{number}"));
+        Change(() => Directory.Move(PathOf(name), deleted.First(path => !Path.Exists(path))));
+        foreach (var leftover in Try(() => Directory.GetDirectories(directory, $"{name}{Deleted}*")))
+            WorkLock.TryCleanUp(() => Directory.Delete(leftover, recursive: true));
     }
 
     public string PathOf(string name) => Path.Combine(directory, name);
