@@ -104,7 +104,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         Assert.False(Directory.Exists(In("own")));
     }
 
-    private string In(string file) => Path.Combine(_directory.Path, file);
+    private string In(string file) => _directory.File(file);
 
     private void AddEpochs(int count, Func<NextEpoch> draft)
     {
