@@ -186,7 +186,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         Store.Persist(RecordOf(blocks[^1]), blocks[^1]);
 
         // The file has its new length, and zeros where its new content has not reached the disk.
-        var log = File.ReadAllBytes(LogFile());
+        var log = OpenFile.ReadBytes(LogFile());
         log.AsSpan(flushed + (int)((log.Length - flushed) * written)).Clear();
         File.WriteAllBytes(Path.Combine(copy, Log), log);
         if (nextStartWasInterrupted)
