@@ -14,11 +14,24 @@ internal static class LineEndRule
         ILiteralOperation { ConstantValue.Value: string text } => OfLiteral(text, operation),
         IUtf8StringOperation literal => OfLiteral(literal.Value, operation),
         IInterpolationOperation hole => OfText(hole.Expression.Type),
-        IConversionOperation { Parent: IBinaryOperation { Type.SpecialType: SpecialType.System_String } } part => OfText(part.Operand.Type),
+        IConversionOperation part when MakesText(part.Parent) =>
+            OfText(part.Operand.Type is IArrayTypeSymbol array ? array.ElementType : part.Operand.Type),
+        IInvocationOperation { TargetMethod.TypeArguments.Length: 1 } join when MakesText(join) =>
+            OfText(join.TargetMethod.TypeArguments[0]),
         IInvocationOperation { TargetMethod.Name: "ToString", Arguments.Length: 0 } call => OfText(call.Instance?.Type),
         _ when Rules.MemberOf(operation) is { ContainingType: { } type } member && WritesLines(operation, type, member) =>
             Rules.NameOf(member),
         _ => null,
+    };
+
+    /// <summary>Whether the operation calls ToString on its operands.</summary>
+    private static bool MakesText(IOperation? operation) => operation switch
+    {
+        IBinaryOperation or ICompoundAssignmentOperation => operation.Type?.SpecialType == SpecialType.System_String,
+        IInvocationOperation { TargetMethod: var method } => method.ContainingType.Name is "String" or "StringBuilder" or "TextWriter",
+        // The compiler wraps the values of a params parameter.
+        IArgumentOperation or { IsImplicit: true } => MakesText(operation.Parent),
+        _ => false,
     };
 
     // A literal has the line ends of its source file, which Git converts on Windows.

@@ -28,7 +28,7 @@ internal static class PlatformRules
         9, "Hash order", "depends on hash codes, which differ between processes: sort by the element or key, or use a sorted collection");
 
     public static readonly DiagnosticDescriptor LineEnds = Rules.Rule(
-        10, "Line ends", "has other line ends on Windows: write \"\\n\", set it as the writer's NewLine, or use compact JSON");
+        10, "Line ends", "has other line ends on Windows: write \"\\n\", set it as the writer's NewLine, or use ToJsonString or GetValue");
 
     public static readonly DiagnosticDescriptor Host = Rules.Rule(
         11, "Operating system", "depends on the operating system: use plain string operations, or let the client compute the value");
