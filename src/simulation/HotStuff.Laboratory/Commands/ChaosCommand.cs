@@ -11,7 +11,6 @@ internal sealed class ChaosCommand : HostCommand
     private const int SnapshotBlocks = 64;
     private const int TimeoutMs = 200;
 
-
     // Pages add kinds of faults, so as a default they would change the schedule of every recorded seed.
     private readonly ClusterOptions _cluster =
         new(ChainOptions.Default.Limits with { SnapshotBlocks = SnapshotBlocks, PagedCheckpoints = false }, restarts: true);
