@@ -21,6 +21,9 @@ public enum Needs
     /// <summary>Creating ECDSA keys, as for every TLS certificate. Wine cannot.</summary>
     Ecdsa,
 
+    /// <summary>A deleted file loses its name while it is still open. Wine and some Windows file systems keep the name.</summary>
+    ImmediateDeletion,
+
     /// <summary>The right to mount a tmpfs.</summary>
     Mount,
 

@@ -51,6 +51,7 @@ internal static class Platform
         Needs.IPv6 when !CanBind(IPAddress.IPv6Loopback) => "needs IPv6",
         Needs.UnixSockets when !Socket.OSSupportsUnixDomainSockets => "needs Unix domain sockets",
         Needs.Ecdsa when !CanCreateEcdsaKey() => "needs to create ECDSA keys",
+        Needs.ImmediateDeletion when !DeletesImmediately() => "needs a file system that deletes open files immediately",
         Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
         Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
         Needs.SoftHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
@@ -82,6 +83,14 @@ internal static class Platform
         {
             return false;
         }
+    }
+
+    private static bool DeletesImmediately()
+    {
+        using var directory = new TemporaryDirectory();
+        using var file = File.Open(directory.File("open"), FileMode.CreateNew, FileAccess.Write, FileShare.Delete);
+        File.Delete(file.Name);
+        return Directory.GetFiles(directory.Path).Length == 0;
     }
 
     private static bool CanMount(params string[] source)

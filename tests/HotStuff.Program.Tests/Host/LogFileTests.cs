@@ -34,7 +34,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void Logging_follows_the_file_name_after_a_rename_or_deletion()
+    public void Logging_follows_the_file_name_after_a_rename()
     {
         using var log = new LogFile(_path, new LogFileSettings());
         log.WriteLine("one");
@@ -43,12 +43,21 @@ public sealed class LogFileTests : IDisposable
         File.Move(_path, _directory.File("node.log.2"));
         File.WriteAllText(_path, "");
         log.WriteLine("three");
-        File.Delete(_path);
-        log.WriteLine("four");
 
         Assert.Equal("one\n", OpenFile.ReadText(_directory.File("node.log.1")));
         Assert.Equal("two\n", OpenFile.ReadText(_directory.File("node.log.2")));
-        Assert.Equal("four\n", OpenFile.ReadText(_path));
+        Assert.Equal("three\n", OpenFile.ReadText(_path));
+    }
+
+    [PlatformFact(Needs.ImmediateDeletion)]
+    public void Logging_continues_in_a_new_file_after_a_deletion()
+    {
+        using var log = new LogFile(_path, new LogFileSettings());
+        log.WriteLine("one");
+        File.Delete(_path);
+        log.WriteLine("two");
+
+        Assert.Equal("two\n", OpenFile.ReadText(_path));
     }
 
     [Fact]

@@ -98,7 +98,7 @@ internal sealed class LogFile : TextWriter
             }
 
             if (_settings.MaxFiles == 1)
-                File.Delete(_path);
+                _file.SetLength(0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
