@@ -67,7 +67,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
 
         Assert.Equal(
             "hotstuff: /dev/stdin: the pipe is empty; a pipe can be read only once",
-            (await Tool.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
+            (await HotStuffProcess.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
 
         static async Task WriteAsync(TestProcess process, string text)
         {
