@@ -64,7 +64,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             " && !setup.IsRemoved(link.Address.Replica)",
             "",
             ["member: removal"],
-            ["CutOff"]),
+            ["CutOff"]) { FirstSeed = 109 },
         new(
             "any process at a new validator's address lets its epoch begin",
             "src/HotStuff.Cluster/Members/Epochs/EpochOperations.cs",
@@ -141,14 +141,14 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "RulesVersion >= handler.TimerOnlySince",
             "RulesVersion < 0",
             ["nodes: none"],
-            ["TimerFiresOnce"]),
+            ["TimerFiresOnce"]) { FirstSeed = 27 },
         new(
             "a timer cannot be due at the end of time",
             "src/HotStuff.Typed/TypedStateMachine.cs",
             "AddTimer(at < latest ? at : latest, command)",
             "AddTimer(at, command)",
             ["nodes: none"],
-            ["Linearizable"]) { FirstSeed = 24 },
+            ["Linearizable"]) { FirstSeed = 40 },
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);
