@@ -15,7 +15,8 @@ public class FloodTests
 
     public static TheoryData<string> Protocols => [.. Scenario.Electing];
 
-    [VariantTheory]
+    [Theory]
+    [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
     public void A_client_of_honest_replicas_has_at_least_two_fifths_as_many_commands_executed_as_without_the_flood(string protocol) =>
         AssertServed(protocol, 4);
