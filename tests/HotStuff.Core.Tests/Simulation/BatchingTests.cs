@@ -88,6 +88,7 @@ public class BatchingTests
 
     [Theory]
     [MemberData(nameof(Misbehaviours))]
+    [Trait("Run", "long")]
     public void A_Byzantine_replica_starves_no_host(string behaviour)
     {
         var hosts = new Hosts(callers: 16);

@@ -15,6 +15,7 @@ public sealed class EntryTreeTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
+    [Trait("Run", "long")]
     public void Present_keys_have_inclusion_proofs_and_absent_keys_have_absence_proofs(int count)
     {
         var store = Store(count);

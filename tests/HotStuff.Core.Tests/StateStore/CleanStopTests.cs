@@ -14,6 +14,7 @@ public sealed class CleanStopTests : IDisposable
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
+    [Trait("Run", "long")]
     public void A_clean_stop_leaves_nothing_to_replay_and_changes_no_checkpoint(bool isOnDisk, bool isPaged)
     {
         using var steady = Loaded(new MemoryDisk(), isOnDisk, isPaged);

@@ -191,6 +191,7 @@ public sealed class CatchUpPaceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Run", "long")]
     public void A_link_that_takes_several_timeouts_for_each_response_carries_few_duplicates(bool isPaged)
     {
         var run = new CatchUpRun { LinkTime = isPaged ? Timeout : 4 * Timeout, IsPaged = isPaged };

@@ -77,6 +77,7 @@ public sealed class RetiredKeysTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_stale_query_does_not_count_replicas_that_have_missed_an_epoch()
     {
         _cluster.Replicas[..2].ForEach(replica => replica.Enter(EndAt(5)));

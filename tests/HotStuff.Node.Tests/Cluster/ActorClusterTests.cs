@@ -16,6 +16,7 @@ public sealed class ActorClusterTests : ActorTests
     [InlineData(1, "ed25519")]
     [InlineData(4, "ed25519")]
     [InlineData(4, "bls")]
+    [Trait("Run", "long")]
     public void A_plain_state_machine_gets_commands_in_order_and_keeps_them_when_all_replicas_restart(int replicas, string signatures)
     {
         var chain = new ChainOptions { Signatures = signatures };

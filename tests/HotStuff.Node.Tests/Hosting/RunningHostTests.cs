@@ -16,6 +16,7 @@ public sealed class RunningHostTests : IDisposable
     public void Dispose() => _chain.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Executed_commands_survive_a_restart_of_the_host()
     {
         foreach (var expected in (long[])[5, 10])

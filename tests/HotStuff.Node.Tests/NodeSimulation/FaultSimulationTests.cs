@@ -43,6 +43,7 @@ public sealed class FaultSimulationTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void The_latest_version_of_the_rules_is_active_before_the_first_request() => FaultSimulation.Run(
         () => new CounterVersion2(), () => new AskingForVersion(), new FaultSimulationOptions { Seeds = 1 });
 

@@ -125,6 +125,7 @@ public sealed class InspectionTests
     [Theory]
     [InlineData("memory")]
     [InlineData("disk")]
+    [Trait("Run", "long")]
     public async Task An_operator_finds_a_row_and_the_reasons_for_refusals_on_a_hosted_replica(string store)
     {
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new()

@@ -10,6 +10,7 @@ namespace HotStuff.Typed.Tests;
 public sealed class TelemetryTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public async Task One_trace_leads_from_the_HTTP_request_to_the_execution_on_each_replica_that_has_tracing_on()
     {
         var trace = ActivityTraceId.CreateRandom();

@@ -17,6 +17,7 @@ public sealed class PutStatusTests
     /// <param name="others">Before each command of the gateway, another client puts (p), deletes (d) or does nothing (-).</param>
     [Theory]
     [MemberData(nameof(Interleavings))]
+    [Trait("Run", "long")]
     public async Task The_status_is_right_whatever_other_clients_write_meanwhile(string others)
     {
         await using var chain = new Contended(step => others.ElementAtOrDefault(step) switch

@@ -19,6 +19,7 @@ public sealed class CeremonyFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public void Messages_of_every_round_read_back_as_they_were_written()
     {
         _ceremony.Corrupt<CeremonyBody.Complaints>(3, _ => new CeremonyBody.Complaints([new ReplicaId(1)]));

@@ -31,8 +31,9 @@ public class BehaviourEffectTests
         }
     }
 
-    [VariantTheory]
+    [Theory]
     [MemberData(nameof(Behaving))]
+    [Trait("Run", "long")]
     public void Every_other_behaviour_acts_often(string behaviour, string protocol) => Watch(behaviour, protocol, _ => { });
 
     [VariantTheory]

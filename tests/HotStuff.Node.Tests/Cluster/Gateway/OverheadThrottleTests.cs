@@ -12,6 +12,7 @@ public sealed class OverheadThrottleTests
     [Theory]
     [InlineData("status")]
     [InlineData("rejected")]
+    [Trait("Run", "long")]
     public async Task A_flood_of_requests_that_add_no_commands_pauses_only_its_own_connection(string kind)
     {
         var time = new ManualTime();

@@ -133,6 +133,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_member_that_dies_is_shown_as_unreachable_and_stays_a_member()
     {
         var (a, b) = await StartTwo(akka: QuickMembership.SettingsWithDeath);

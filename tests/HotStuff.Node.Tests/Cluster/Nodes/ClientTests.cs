@@ -27,6 +27,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_query_sees_what_the_client_wrote_before()
     {
         await using var nodes = await StartAsync(signed: true);
@@ -53,6 +54,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task An_evicted_session_is_renewed_and_no_command_runs_twice()
     {
         await using var nodes = await StartAsync(signed: true, limits: TestNodes.Limits with { MaxSessions = 2 });

@@ -9,6 +9,7 @@ public sealed class EpochTests
     private const string Settings = "view-timeout.base = 150 ms";
 
     [PlatformFact(Needs.Ecdsa)]
+    [Trait("Run", "long")]
     public Task A_replica_is_replaced_by_one_that_follows_the_chain_first() => ReplaceAsync(durable: false);
 
     [Fact]

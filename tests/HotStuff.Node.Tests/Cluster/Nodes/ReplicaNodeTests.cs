@@ -149,6 +149,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Stopping_leaves_the_ops_cluster_and_frees_all_ports_at_once()
     {
         await using var nodes = new TestNodes(2);

@@ -25,6 +25,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_grant_still_applies_after_its_session_was_evicted()
     {
         await using var nodes = await StartAsync(Limits with { MaxSessions = 2 });
@@ -61,6 +62,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_client_that_was_idle_uses_its_grant_in_a_new_session_before_it_writes_or_asks()
     {
         var time = new ManualTime();
@@ -92,6 +94,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_client_whose_grant_does_not_hold_cannot_connect_and_one_without_any_is_told_why()
     {
         await using var nodes = await StartAsync(Limits);
@@ -108,6 +111,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task With_the_epoch_the_authorities_change_and_grants_of_the_old_ones_end()
     {
         await using var nodes = await StartAsync(Limits);

@@ -8,6 +8,7 @@ namespace HotStuff.Cluster.Tests;
 public sealed class TraceTests
 {
     [Fact]
+    [Trait("Run", "long")]
     public async Task One_trace_has_spans_of_all_replicas_that_a_command_passes()
     {
         var spans = new ConcurrentQueue<Activity>();
