@@ -79,7 +79,7 @@ internal sealed class VoteLog : IDisposable
         // A running node has the file open. Sharing it lets RocksDB's lock report that on Windows too.
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
         var pages = new byte[Pages * Page];
-        file.ReadAtLeast(pages, pages.Length, throwOnEndOfStream: false);
+        _ = file.ReadAtLeast(pages, pages.Length, throwOnEndOfStream: false);
         var reader = new CanonicalReader(pages);
         var isTagged = reader.HasTag(Tag);
         var salt = reader.Take(SaltBytes).ToArray();
