@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+#pragma warning disable IDE0005 // Other projects compile this file too, without the global using.
 using HotStuff.Crypto;
+#pragma warning restore IDE0005
 using HotStuff.Simulation;
 using HotStuff.StateMachine;
 
