@@ -16,7 +16,7 @@ public sealed class ChainPoller(IHotStuffClient client)
 
     // Long enough for a distant client. A silent replica makes the request last this long, so the reader does not wait for it.
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private int _singleSteps;
     private Task<IReadOnlyList<NodeStatus?>>? _status;
@@ -56,7 +56,7 @@ public sealed class ChainPoller(IHotStuffClient client)
         }
 
         IsPushed = false;
-        while (true)
+        for (var pause = Retries.First; ; pause = Retries.After(pause))
         {
             try
             {
@@ -86,7 +86,7 @@ public sealed class ChainPoller(IHotStuffClient client)
             Reached = null;
             _status = null;
             _subscription = null;
-            await Task.Delay(Pause, IHostedClient.RuntimeOf(client).Time, cancellation);
+            await Task.Delay(pause, IHostedClient.RuntimeOf(client).Time, cancellation);
         }
     }
 

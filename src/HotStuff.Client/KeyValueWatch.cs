@@ -9,7 +9,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     // Retry limit. Restarted replicas, and those of data format 1 or 2, may respond first although f+1 others have the changes.
     private const int MaxRefusals = 20;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
 
     private readonly ChainPoller _poller = new(client) { Topic = new ChangesQuery(prefix, After: default, UpTo: 0).Write() };
@@ -39,7 +39,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     /// <exception cref="OtherHistoryException">The chain does not contain what the watch has seen.</exception>
     public async Task<IReadOnlyList<KeyValueChange>?> NextAsync(CancellationToken cancellation)
     {
-        for (var (refusals, isGone) = (1, false); ; refusals++)
+        for (var (refusals, isGone, pause) = (1, false, Retries.First); ; refusals++)
         {
             var answer = await AskAsync(cancellation);
             if (answer.Span is [KeyValueChanges.OtherHistory])
@@ -65,7 +65,8 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
             }
 
             _hasMore = true;
-            await Task.Delay(Pause, IHostedClient.RuntimeOf(client).Time, cancellation);
+            pause = refusals < MaxRefusals ? pause : Retries.After(pause);
+            await Task.Delay(pause, IHostedClient.RuntimeOf(client).Time, cancellation);
         }
     }
 
