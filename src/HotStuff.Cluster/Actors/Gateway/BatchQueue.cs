@@ -22,11 +22,14 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
     // Seconds, for all gateways together. It exceeds the consensus latency, so that execution never runs out of work.
     private const double MaxExecution = 0.25;
 
+    // Seconds of execution for one batch.
+    private const double MaxCheap = 0.001;
+
     // A batch may be lost, so it leaves the window after this time.
     private static readonly TimeSpan MaxInWindow = TimeSpan.FromSeconds(5);
 
-    // Consensus may hold retries for a view timeout, so they have a window of their own.
-    private readonly Dictionary<Payer, (Window First, Window Retries)> _windows = [];
+    // Retries, which consensus may hold for a view timeout, and expensive batches have windows of their own, so that they block no others.
+    private readonly Dictionary<Payer, List<Window>> _windows = [];
 
     // These members get credit in portions, because batches that go together share their messages and replies.
     private readonly HashSet<Payer> _withoutCredit = [];
@@ -44,9 +47,10 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
         if (batch.Place is not null)
             return;
         var member = accounts.PayerOf(batch.Segment.Client);
-        ref var windows = ref CollectionsMarshal.GetValueRefOrAddDefault(_windows, member, out var exists);
-        windows = exists ? windows : (new(), new());
-        var window = batch.IsRetry ? windows.Retries : windows.First;
+        var windows = CollectionsMarshal.GetValueRefOrAddDefault(_windows, member, out _) ??= [];
+        var kind = (batch.IsRetry, IsExpensive: batch.Client.ExpectedTimeOf(batch.Segment.Count) > MaxCheap);
+        if (windows.Find(known => known.Kind == kind) is not { } window)
+            windows.Add(window = new() { Kind = kind });
         batch.Place = (window, new(batch));
         window.Waiting.Add(batch.Segment.Client, batch.Place.Value.Entry);
         Admit(member);
@@ -90,15 +94,16 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
 
     private void Admit(Payer member)
     {
-        var (first, retries) = _windows[member];
-        // The window that has waited longer goes first, so that neither takes all the credit.
-        foreach (var window in (ReadOnlySpan<Window>)(retries.AdmittedAt < first.AdmittedAt ? [retries, first] : [first, retries]))
+        var (windows, waiting, inFlight) = (_windows[member], 0, 0);
+        // The window that has waited longest goes first, so that none takes all the credit.
+        windows.Sort((one, other) => one.AdmittedAt.CompareTo(other.AdmittedAt));
+        foreach (var window in windows)
         {
             if (window.Waiting.Count > 0 && !_withoutCredit.Contains(member) && Fill(member, window) is { IsEmpty: false } admitted)
-                order(new(admitted, PassedOn: false) { IsRetry = window == retries });
+                order(new(admitted, PassedOn: false) { IsRetry = window.Kind.IsRetry });
+            (waiting, inFlight) = (waiting + window.Waiting.Count, inFlight + window.InFlight.Count);
         }
 
-        var (waiting, inFlight) = (first.Waiting.Count + retries.Waiting.Count, first.InFlight.Count + retries.InFlight.Count);
         accounts.SetBatches(member, waiting, inFlight);
         if (waiting + inFlight == 0)
             _windows.Remove(member);
@@ -139,6 +144,8 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
 
     internal sealed class Window
     {
+        public required (bool IsRetry, bool IsExpensive) Kind { get; init; }
+
         public FairQueue<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new(entry => entry.Value is null);
 
         public Dictionary<GatewayBatch, double> InFlight { get; } = [];

@@ -83,6 +83,14 @@ public sealed class BatchQueueTests
     }
 
     [Fact]
+    public void A_cheap_session_does_not_wait_for_the_expensive_commands_of_its_own_member()
+    {
+        Submit(Session(Honest, milliseconds: 1000), batches: 10);
+
+        Assert.All(Submit(Session(Honest), batches: 5), batch => Assert.NotNull(batch.AdmittedAt));
+    }
+
+    [Fact]
     public void The_sessions_of_a_member_share_its_execution_time_by_cost()
     {
         var expensive = Submit(Session(Honest, milliseconds: 200), batches: 20);
