@@ -120,6 +120,8 @@ public sealed class Replica
     /// <summary>Safety record; must be durable before signatures are sent.</summary>
     public SafetyRecord Record => _safety.Record;
 
+    internal View CurrentView => _pacemaker.View;
+
     /// <summary>Current protocol status.</summary>
     public ProtocolStatus Status => new(
         _pacemaker.View,

@@ -121,6 +121,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Misbehave = misbehave,
             ReadIndex = ReadIndex,
             Record = Record,
+            Accounts = Accounts,
             Archive = archive,
             Counters = Counters,
             RecordsMetrics = settings.RecordsMetrics,

@@ -36,6 +36,11 @@ internal sealed class Account
     /// <summary>When the overhead that was charged so far will be paid off.</summary>
     public double OverheadPaidAt { get; set; }
 
+    /// <summary>The cost of the queries that this replica has answered.</summary>
+    public double Queries { get; set; }
+
+    public double QueriesPaidAt { get; set; }
+
     public (long Block, double Time) ActiveUntil { get; set; }
 
     /// <summary>The member's batches in the <see cref="BatchQueue"/>.</summary>
@@ -49,13 +54,13 @@ internal sealed class Account
     public double CreditUsedAt { get; set; }
 
     /// <summary>Whether a new account would be the same.</summary>
-    public bool IsIdle(double now) => Activity + Executed + Overhead < 1e-6 && now - CreditUsedAt > MaxOwed;
+    public bool IsIdle(double now) => Activity + Executed + Overhead + Queries < 1e-6 && now - CreditUsedAt > MaxOwed;
 
     public void Age(double kept, bool isActive)
     {
         Activity = (kept * Activity) + (isActive ? 1 - kept : 0);
         (Executed, ExecutedHere, Ordered) = (kept * Executed, kept * ExecutedHere, kept * Ordered);
-        (Surcharges, Overhead) = (kept * Surcharges, kept * Overhead);
+        (Surcharges, Overhead, Queries) = (kept * Surcharges, kept * Overhead, kept * Queries);
     }
 
     /// <summary>A token bucket whose rate may change. It starts full, and may be overdrawn by some seconds at that rate.</summary>

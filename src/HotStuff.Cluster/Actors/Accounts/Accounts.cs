@@ -17,6 +17,9 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     // However many light members there are, a heavy one may use a quarter of the capacity that they leave.
     private const double MaxLightMembers = 3;
 
+    // Seconds of work per second and core. This holds even for replicas that share their machine.
+    private const double MinCapacity = 0.15;
+
     // A client that waits for each result has a batch in one of this many blocks.
     private const int BlocksInRoundTrip = 10;
     private const double MaxRoundTrip = 3;
@@ -33,11 +36,12 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<Payer, Account> _accounts = [];
     private readonly Account _unknown = new();
-    private readonly SpareCapacity _spare = new(cores);
-    private (double Activity, double Cost, int Debtors, int OwnersInDebt) _all;
+    private volatile NetworkWait _network = new(time);
+    private (double Activity, double Cost, double Queries, int Debtors, int OwnersInDebt) _all;
     private double _now;
     private double _updatedAt;
     private long _blocks;
+    private double _blocksPerSecond;
 
     /// <summary>The number of validators, each of which is a gateway.</summary>
     public int Gateways { get; set; } = 1;
@@ -48,6 +52,9 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     /// <summary>The overhead that all members together may cause in a second.</summary>
     public double MaxOverhead { get; init; } = 1000 * Price.Request;
 
+    /// <summary>Starts the measurement for an epoch, whose validators may be at other sites.</summary>
+    public NetworkWait MeasureNetworkAgain() => _network = new(time);
+
     public Payer PayerOf(ClientId session) => Sessions.GetValueOrDefault(session).Payer;
 
     /// <summary>Whether this gateway may admit another batch of the member.</summary>
@@ -57,7 +64,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
         {
             var account = Of(member);
             var share = ShareOf(account);
-            share = Math.Max(share / 2, share - account.Overhead);
+            share = Math.Max(share / 2, share - account.Overhead - Math.Max(0, account.Queries - QueriesOfOthers(account)));
             return IsLeft(account, account.OfGateway, Math.Max(share / Gateways, share - account.CostElsewhere));
         }
     }
@@ -106,9 +113,22 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
             var debtors = member.Owner is null ? _all.Debtors : Math.Min(_all.Debtors, _all.OwnersInDebt + 1);
             var rate = Math.Min(MaxOverhead, ShareOf(account) / 2) / Math.Max(1, debtors);
             account.Overhead += cost;
-            // One second's worth is free. The pause is bounded, because honest clients may share the account with a hostile one.
-            account.OverheadPaidAt = Math.Min(Math.Max(account.OverheadPaidAt, _now) + (cost / rate), _now + 1 + MaxPause);
-            return TimeSpan.FromSeconds(Math.Max(0, account.OverheadPaidAt - _now - 1));
+            account.OverheadPaidAt = PaidAt(account.OverheadPaidAt, cost / rate);
+            return PauseUntil(account.OverheadPaidAt);
+        }
+    }
+
+    /// <summary>Charges an answered query. Returns how long its connection must pause.</summary>
+    public TimeSpan ChargeQuery(Payer member, double cost)
+    {
+        lock (_lock)
+        {
+            var account = Of(member);
+            var share = ShareOf(account);
+            var rate = Math.Max(share / 2, share - account.Cost) + QueriesOfOthers(account);
+            account.Queries += cost;
+            account.QueriesPaidAt = PaidAt(account.QueriesPaidAt, cost / rate);
+            return PauseUntil(account.QueriesPaidAt);
         }
     }
 
@@ -118,7 +138,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
         {
             Update();
             _blocks += blocks;
-            _spare.Count(blocks);
+            _blocksPerSecond += blocks;
         }
     }
 
@@ -159,21 +179,30 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
 
     /// <summary>
     /// A member may spend what the other active members do on average. Spare capacity counts as theirs, because it keeps their latency
-    /// low. Without others, the share is practically unlimited.
+    /// low, but the time in which the chain only waits for the network is free. Without others, the share is practically unlimited.
     /// </summary>
     private double ShareOf(Account account)
     {
         var others = Math.Max(1e-6, _all.Activity - account.Activity);
-        return ((_all.Cost - account.Cost) / others) + (_spare.Beside(_all.Cost) / Math.Min(others, MaxLightMembers));
+        // On a fast network, spare capacity shows as frequent, nearly empty blocks.
+        var spare = Math.Max(Math.Max(1, _blocksPerSecond) * Price.Block, (MinCapacity * cores) - _all.Cost);
+        var free = Math.Max(0, _network.PartOfTime(_blocksPerSecond) - _all.Cost);
+        return ((_all.Cost - account.Cost) / others) + (spare / Math.Min(others, MaxLightMembers)) + free;
     }
+
+    /// <summary>The mean of the other active members. Queries alone make nobody active, or each subscriber would reserve a share.</summary>
+    private double QueriesOfOthers(Account account) =>
+        Math.Max(0, _all.Queries - (account.Activity * account.Queries)) / Math.Max(1, _all.Activity - account.Activity);
+
+    // One second's worth is free. The pause is bounded, because honest clients may share the account with a hostile one.
+    private double PaidAt(double earlier, double seconds) => Math.Min(Math.Max(earlier, _now) + seconds, _now + 1 + MaxPause);
+
+    private TimeSpan PauseUntil(double paidAt) => TimeSpan.FromSeconds(Math.Max(0, paidAt - _now - 1));
 
     private bool IsLeft(Account account, Account.Credit credit, double rate)
     {
         account.CreditUsedAt = _now;
-        var isLeft = credit.IsLeft(rate, _now);
-        if (!isLeft && account != _unknown)
-            _spare.ThrottledAt = _now;
-        return isLeft;
+        return credit.IsLeft(rate, _now);
     }
 
     private Account Of(Payer member)
@@ -190,7 +219,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
         if (_now - _updatedAt < UpdateInterval)
             return;
         var kept = Math.Exp(_updatedAt - _now);
-        _spare.Age(_updatedAt, _now, _all.Cost);
+        _blocksPerSecond *= kept;
         (_updatedAt, _all) = (_now, default);
         _unknown.Age(kept, isActive: false);
         foreach (var (member, account) in _accounts)
@@ -204,6 +233,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
             account.CostElsewhere = account.Cost - account.ExecutedHere - account.Surcharges;
             _all.Activity += account.Activity;
             _all.Cost += account.Cost;
+            _all.Queries += account.Activity * account.Queries;
             _all.Debtors += account.OverheadPaidAt > _now ? 1 : 0;
             _all.OwnersInDebt += account.OverheadPaidAt > _now && member.Owner is not null ? 1 : 0;
             if (account.IsIdle(_now))

@@ -15,18 +15,22 @@ internal static class Price
     /// <summary>A batch's signature, its forwarding and its reply.</summary>
     public const double Batch = 400e-6;
 
-    /// <summary>Also what a session pays for a batch that it could have filled, or that was ordered in vain.</summary>
+    /// <summary>Also what a session pays for a batch that it could have filled, or that conflicts with another.</summary>
     public const double FullBatch = 3000e-6;
 
     private const double Command = 1e-6;
     private const double Byte = Command / 128;
     private const double Receipt = 10e-6;
+    private const double Query = 20e-6;
 
     public static double Of(CommandSegment batch) => Batch + (Command * batch.Count) + (Byte * batch.Encoded.Length);
 
     /// <summary>Each reply builds its receipts again.</summary>
     public static double Of(SegmentResults results) =>
         (Byte * results.Encoded.Length) + (results.MarkedBatch is null ? 0 : Receipt * results.Count);
+
+    public static double OfQuery(long bytes, TimeSpan execution, bool isSigned) =>
+        (isSigned ? Request : Query) + (Byte * bytes) + execution.TotalSeconds;
 
     public static double OfRequest(long bytes) => Request + (Byte * bytes);
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateStore;
@@ -64,6 +65,8 @@ internal sealed record ConsensusSetup
     public PublishedRecord Record { get; init; } = new();
 
     public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
+
+    public Accounts? Accounts { get; init; }
 
     public Archiver? Archive { get; init; }
 

@@ -244,7 +244,8 @@ internal sealed class BatchAdmission
     /// </summary>
     private void OnCopy(GatewayBatch batch, ClientConnection connection, CommandSegment segment, bool isRetry)
     {
-        connection.ChargeOverhead(Price.OfRequest(segment.Encoded.Length));
+        var isConflict = segment.BodyDigest != batch.Segment.BodyDigest;
+        connection.ChargeOverhead(Math.Max(isConflict ? Price.FullBatch : 0, Price.OfRequest(segment.Encoded.Length)));
         // A conflicting batch of a different size would use capacity that was never reserved. The first batch wins.
         var isSameSize = segment.Encoded.Length == batch.Segment.Encoded.Length;
         if (isSameSize && batch.Connection is null)
@@ -255,7 +256,7 @@ internal sealed class BatchAdmission
             return;
 
         // Other commands would evade the check of rights.
-        if (segment.ValidUntil > batch.Segment.ValidUntil && segment.BodyDigest == batch.Segment.BodyDigest)
+        if (segment.ValidUntil > batch.Segment.ValidUntil && !isConflict)
             batch.Segment = segment;
         if (batch.IsRetry && !isRetry)
         {

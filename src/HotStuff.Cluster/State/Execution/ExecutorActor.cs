@@ -312,6 +312,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>The answer to a query, from the state at that height.</summary>
     public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)
     {
+        /// <summary>The owner of the asker's grant, who pays for <see cref="Took"/> and <see cref="QueryBytes"/>.</summary>
+        internal string? Owner { get; init; }
+
+        internal TimeSpan Took { get; init; }
+
+        internal int QueryBytes { get; init; }
+
         /// <summary>Whether the query was answered, and if not, why.</summary>
         public QueryOutcome Outcome { get; init; }
 

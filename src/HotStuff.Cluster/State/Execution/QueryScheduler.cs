@@ -43,7 +43,7 @@ internal sealed class QueryScheduler(
         else if (ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead && ask.Waiting?.TryBegin(ask.Query.Length) == true)
             _waiting.Add(new Waiting(ask, asker, Time.GetTimestamp()));
         else
-            Reply(ask, asker, default, QueryOutcome.Behind);
+            Reply(ask, asker, default, QueryOutcome.Behind, Time.GetTimestamp());
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
@@ -107,14 +107,14 @@ internal sealed class QueryScheduler(
 
     private void Answer(ExecutorActor.Ask ask, IActorRef asker)
     {
+        var began = Time.GetTimestamp();
         if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
         {
-            Reply(ask, asker, verdict, QueryOutcome.Answered);
+            Reply(ask, asker, verdict, QueryOutcome.Answered, began);
             return;
         }
 
         _answer.ResetWrittenCount();
-        var began = Time.GetTimestamp();
         string? denial = null;
         byte[] result;
         try
@@ -126,7 +126,7 @@ internal sealed class QueryScheduler(
             else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer))
             {
                 // The client orders the read, which is counted then.
-                Reply(ask, asker, default, QueryOutcome.Behind);
+                Reply(ask, asker, default, QueryOutcome.Behind, began);
                 return;
             }
 
@@ -137,13 +137,13 @@ internal sealed class QueryScheduler(
             // Queries do not change the state. If even a lack of memory stopped the node, one client could stop all replicas.
             Warn(exception);
             Count(ask, began, RequestOutcome.Failed);
-            Reply(ask, asker, default, QueryOutcome.Failed);
+            Reply(ask, asker, default, QueryOutcome.Failed, began);
             return;
         }
 
         state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
         Count(ask, began, denial is null ? null : RequestOutcome.Denied);
-        Reply(ask, asker, result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied);
+        Reply(ask, asker, result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied, began);
     }
 
     /// <summary>Without an outcome, the answer tells it.</summary>
@@ -153,13 +153,16 @@ internal sealed class QueryScheduler(
             requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
-    private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)
+    private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome, long began)
     {
         asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result)
         {
             Outcome = outcome,
             LatestDigest = ask.LatestDigest,
             IsFollowed = _ready.HasItemsOf(ask.Asker),
+            Owner = state.OwnerOf(ask.Client),
+            Took = Time.GetElapsedTime(began),
+            QueryBytes = ask.Query.Length,
         });
         backlog.Add(asker, result.Length);
     }

@@ -62,24 +62,59 @@ public sealed class FairShareTests
         Assert.InRange(PartOfTime([new Load("heavy", Flood), .. light]), 0.2, 0.3);
     }
 
-    [Fact]
-    public void On_a_wide_network_a_heavy_member_gets_the_time_in_which_the_chain_only_waits()
+    [Theory]
+    [InlineData(0.02)]
+    [InlineData(0.15)]
+    public void On_a_wide_network_a_heavy_member_gets_time_in_which_the_chain_only_waits(double view)
     {
-        _network = 0.15;
-        Load[] loads = [new("heavy", Flood), new("alpha", 1), new("beta", 1), new("gamma", 1)];
-        PartOfTime(loads);
+        _network = view;
 
-        Assert.InRange(PartOfTime(loads), 0.5, 0.9);
+        Assert.InRange(PartOfTime(new("heavy", Flood), new("alpha", 1), new("beta", 1), new("gamma", 1)), 0.3, 0.6);
     }
 
     [Fact]
     public void A_flood_gets_no_further_capacity_once_it_slows_a_wide_chain_down()
     {
-        (_network, _slowdown) = (0.15, 4);
-        Load[] loads = [new("alpha", 1), new("beta", 1), new("gamma", 1), new("hostile", Flood)];
-        PartOfTime(loads);
+        (_network, _slowdown) = (0.15, 2);
 
-        Assert.InRange(PartOfTime(loads) / (Price.Batch / _network), 0.7, 1.01);
+        var part = PartOfTime(new("alpha", 1), new("beta", 1), new("gamma", 1), new("hostile", Flood));
+
+        Assert.InRange(part / (Price.Batch / _network), 0.7, 1.01);
+    }
+
+    [Fact]
+    public void Only_the_fastest_own_block_counts_as_waiting_and_none_if_the_chain_does_not_wait_for_this_replica()
+    {
+        var network = new NetworkWait(_time);
+        Assert.Equal(0, network.PartOfTime(blocksPerSecond: 5));
+
+        CommitOwnBlock(network, viewSeconds: 0.105);
+        CommitOwnBlock(network, viewSeconds: 0.2);
+
+        Assert.Equal(0.5, network.PartOfTime(blocksPerSecond: 5), precision: 3);
+        Assert.Equal(0, network.PartOfTime(blocksPerSecond: 100));
+    }
+
+    [Theory]
+    [InlineData(false, 0, 0.99, 1.01)]
+    [InlineData(true, 0, 0.25, 0.35)]
+    [InlineData(true, 0.4, 0.6, 0.8)]
+    public void Queries_are_limited_only_beside_an_active_member_and_may_match_its_own(bool isActive, double its, double min, double max)
+    {
+        const double Step = 0.02;
+        var (accounts, pausedUntil, answered) = (_accounts[0], _time.GetUtcNow(), 0);
+        accounts.SetBatches(new Payer("alpha"), waiting: 0, inFlight: isActive ? 1 : 0);
+        for (var step = 0; step < 1000; step++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(Step));
+            accounts.ChargeQuery(new Payer("alpha"), its * Step);
+            if (pausedUntil > _time.GetUtcNow())
+                continue;
+            pausedUntil = _time.GetUtcNow() + accounts.ChargeQuery(new Payer("reader"), Step);
+            answered += step >= 500 ? 1 : 0;
+        }
+
+        Assert.InRange(answered / 500.0, min, max);
     }
 
     [Fact]
@@ -122,6 +157,8 @@ public sealed class FairShareTests
     /// <summary>Runs for 20 s, and returns the first member's part of the last 10 s.</summary>
     private double PartOfTime(params Load[] loads)
     {
+        foreach (var accounts in _accounts)
+            CommitOwnBlock(accounts.MeasureNetworkAgain(), _network);
         var (elapsed, measured, ofFirst) = (0.0, 0.0, 0.0);
         for (var height = 0; elapsed < 20; height++)
         {
@@ -145,6 +182,13 @@ public sealed class FairShareTests
         }
 
         return ofFirst / measured;
+    }
+
+    private void CommitOwnBlock(NetworkWait network, double viewSeconds)
+    {
+        network.OnProposed(default, new View(1));
+        _time.Advance(TimeSpan.FromSeconds(2 * viewSeconds));
+        network.OnCommitted(default, new View(1), current: new View(3));
     }
 
     private IEnumerable<int> Admit(Load load, int height)

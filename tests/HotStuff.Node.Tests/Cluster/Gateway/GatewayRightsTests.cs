@@ -173,6 +173,32 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         Assert.Equal(Price.FullBatch / _accounts.MaxOverhead, (_accounts.ChargeOverhead(address, 0) - before).TotalSeconds, 1e-4);
     }
 
+    [Fact]
+    public async Task A_copy_with_other_commands_costs_as_much_as_a_full_batch()
+    {
+        var address = new Payer(Owner: null, System.Net.IPAddress.Loopback);
+        await SubmitAsync(Batch(1), RightsOutcome.Allowed);
+
+        await _client.SendAsync(Batch(1, bytes: 1));
+        await SubmitAsync(Batch(2, bytes: 1), RightsOutcome.Allowed);
+
+        Assert.InRange(_accounts.ChargeOverhead(address, _accounts.MaxOverhead).TotalSeconds * _accounts.MaxOverhead, Price.FullBatch, 1);
+    }
+
+    [Fact]
+    public async Task A_query_is_charged_to_the_owner_of_its_grant()
+    {
+        _accounts.SetBatches(new Payer("beta"), waiting: 0, inFlight: 1);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await _client.SendAsync(FrameType.QueryRequest, new QueryRequest());
+        var ask = _executor.ExpectMsg<ExecutorActor.Ask>();
+
+        _gateway.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, default, default) { Owner = "alpha", Took = TimeSpan.FromSeconds(5) });
+        AwaitGateway();
+
+        Assert.Equal(2, _accounts.ChargeQuery(new Payer("alpha"), 0).TotalSeconds, 0.001);
+    }
+
     private void AwaitGateway()
     {
         _gateway.Tell(new AcknowledgeResults(0), _executor);

@@ -18,6 +18,7 @@ public sealed class AttackTests : IDisposable
     [InlineData("--hostile-client", "expire")]
     [InlineData("--hostile-client", "flood")]
     [InlineData("--hostile-client", "small-flood")]
+    [InlineData("--hostile-client", "query-flood")]
     [InlineData("--misbehave", "flood")]
     public async Task All_honest_commands_are_answered_during_an_attack_and_only_they_are_counted(string option, string kind)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -9,6 +10,7 @@ namespace HotStuff.Cluster;
 internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driver, ILoggingAdapter log, HostRuntime runtime)
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
+    private readonly NetworkWait? _network = setup.Accounts?.MeasureNetworkAgain();
 
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
@@ -185,6 +187,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     {
         var commands = commit.Blocks.Sum(block => block.CommandCount);
         setup.Counters.Committed(commit.Blocks.Length, commands);
+        foreach (var block in commit.Blocks)
+            _network?.OnCommitted(block.Id, block.View, setup.Replica.CurrentView);
         // Sent before the results, because replies name the next proposer.
         if (commands > 0)
             setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer) { IsSpreading = driver.NeedsAllGateways });
@@ -218,8 +222,10 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
             message);
         if (!Peers.Observers.IsEmpty)
             setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, setup.IsRemoved));
-        if (message is Proposal proposal)
-            setup.Traces?.Proposed(proposal.Block);
+        if (message is not Proposal { Block: var block })
+            return;
+        setup.Traces?.Proposed(block);
+        _network?.OnProposed(block.Id, block.View);
     }
 
     /// <summary>

@@ -17,6 +17,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     public const string Expire = "expire";
     public const string Flood = "flood";
     public const string SmallFlood = "small-flood";
+    public const string QueryFlood = "query-flood";
 
     /// <summary>The time between two batches, except in a flood.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(4);
@@ -36,7 +37,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
 
     private long _next = 1;
 
-    public static IReadOnlyList<string> Kinds { get; } = [SignAgain, Conflict, Expire, Flood, SmallFlood];
+    public static IReadOnlyList<string> Kinds { get; } = [SignAgain, Conflict, Expire, Flood, SmallFlood, QueryFlood];
 
     /// <summary>The session's first batch on a chain with authorities.</summary>
     public CommandSegment Presenting(GrantedKey grant) => Next(LongLife, [grant.UseIn(genesis.ChainId, signer.Client)]);

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Laboratory;
 
@@ -57,7 +58,7 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number,
         {
             if (grant is not null)
                 await PresentAsync(attack.Presenting(grant), connection, ending);
-            await SendAsync(attack, connection, ending);
+            await (spec.HostileClient == Attack.QueryFlood ? QueryAsync(connection, ending) : SendAsync(attack, connection, ending));
         }
         finally
         {
@@ -73,6 +74,13 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number,
             await connection.SubmitAsync(batch, ending);
             await Task.Delay(RetryPause, ending);
         }
+    }
+
+    private async Task QueryAsync(HostileConnection connection, CancellationToken ending)
+    {
+        var query = KeyValueCommand.ScanPrefix([], limit: 100);
+        while (!ending.IsCancellationRequested)
+            await connection.QueryAsync(Interlocked.Increment(ref _batches), query, ending);
     }
 
     private async Task SendAsync(Attack attack, HostileConnection connection, CancellationToken ending)

@@ -74,6 +74,9 @@ internal sealed class HostileConnection(Stream stream, FrameConnection frames) :
     public ValueTask SubmitAsync(CommandSegment batch, CancellationToken cancellation) =>
         frames.SendAsync(FrameType.Submit, new Submit { Segment = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
 
+    public ValueTask QueryAsync(long id, byte[] query, CancellationToken cancellation) => frames.SendAsync(
+        FrameType.QueryRequest, new QueryRequest { Id = (ulong)id, Query = UnsafeByteOperations.UnsafeWrap(query) }, cancellation);
+
     /// <summary>Waits for the retry delay of the latest rejection since the last call, if any.</summary>
     public Task PauseIfOverloadedAsync(CancellationToken cancellation) =>
         Task.Delay(TimeSpan.FromMilliseconds(Interlocked.Exchange(ref _retryAfterMs, 0)), cancellation);
