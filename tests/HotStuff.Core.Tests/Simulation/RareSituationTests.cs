@@ -113,7 +113,7 @@ public sealed class RareSituationTests
     }
 
     [Theory]
-    [InlineData("basic", 8486)]
+    [InlineData("basic", 8076)] // Honest and hostile sessions share blocks of four commands.
     [InlineData("chained", 7762)] // The first gateway is Byzantine, and the views pass before the client's retry reaches an honest one.
     public void A_command_is_committed_although_a_flood_makes_more_views_pass_than_the_usual_deadline(string protocol, ulong seed) =>
         AssertFloodHolds(protocol, seed, (result, _) => result.Counters.MostViewsToExecute > Liveness.ExecuteWithin(4));

@@ -1,3 +1,4 @@
+using HotStuff.Cluster;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -19,9 +20,10 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
         new DirectoryInfo(Of(node).Live).EnumerateFiles("0*", SearchOption.AllDirectories).Sum(file => file.Length);
 
     /// <summary>Audits each honest node's archive, with the others for its gaps. One must prove all commands so far.</summary>
-    public async Task AuditAsync(SimulatedProcess judge)
+    public Task AuditAsync(SimulatedProcess judge) => AuditAsync(judge, world.Chain.LastCommands.Number);
+
+    private async Task AuditAsync(SimulatedProcess judge, long needed)
     {
-        var needed = world.Chain.LastCommands.Number;
         await world.WaitAsync(judge, () => world.IsHealed ? null : "the faults to end");
         await world.WaitAsync(judge, () => world.Chain.CompareReplicasAsync(judge, new Height(needed)));
         await judge.Delay(ArchivedAfter);
@@ -39,7 +41,19 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
             .ToList();
         var problem = plans.Select(plan => ProblemOf(plan.Verify)).FirstOrDefault(found => found is not null);
         if (problem is null && plans.TrueForAll(plan => Execute(plan) is not null))
+        {
+            // An archive has no uncommitted commands. If the proof of a commit includes some, it is complete only once they commit too.
+            var height = world.Chain.Height;
+            if (height.Number <= needed + HistoryProofs.CommitDepth && honest.Exists(node => HasCommandsAbove(node, height)))
+            {
+                await world.WaitAsync(judge, () => world.Chain.Height > height ? null : $"a commit that proves block {needed}");
+                await AuditAsync(judge, needed);
+                return;
+            }
+
             problem = Execute(plans[0]);
+        }
+
         if (problem is not null)
             world.Fail(Checks.Auditable, problem);
         world.Count("audits");
@@ -55,6 +69,9 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
             volume.Dispose();
         Directory.Delete(_root, recursive: true);
     }
+
+    private static bool HasCommandsAbove(SimulatedNode node, Height height) =>
+        node.Drive.StoredBlocks.Any(block => block.Height > height && !block.IsEmpty);
 
     private static string? ProblemOf(Func<string> audit)
     {

@@ -22,6 +22,7 @@ public sealed class Liveness
     private readonly SimulatedCluster _cluster;
     private readonly List<Submission> _submissions = [];
     private readonly Dictionary<ClientId, (long View, TimeSpan Time)> _lastCommit = [];
+    private readonly HashSet<ClientId> _sessions = [];
     private readonly List<long> _viewsBefore = [0];
     private (View First, long Before)? _salvaged;
     private bool _hasNoticedCuts;
@@ -117,6 +118,8 @@ public sealed class Liveness
     private void NoteExecuted(Block block)
     {
         HasChanged = true;
+        if (HasFloodingClient)
+            _sessions.UnionWith(block.Segments.Select(segment => segment.Client));
         foreach (var submission in block.IsEmpty ? [] : _submissions.Where(submission => submission.Height is null))
         {
             if (!block.Segments.Any(submission.IsIn))
@@ -147,8 +150,10 @@ public sealed class Liveness
         }
     }
 
+    // Sessions take turns in a mempool, so each session of a flood may go first, in a queue that gets 1/n of the blocks.
     private bool IsOverdue(long sinceView, TimeSpan since) =>
-        HighestView - sinceView > ExecuteWithin(_cluster.Replicas.Count) && _cluster.Now - since >= Grace;
+        HighestView - sinceView > ExecuteWithin(_cluster.Replicas.Count) + (_sessions.Count * _cluster.Replicas.Count)
+        && _cluster.Now - since >= Grace;
 
     /// <summary>
     /// Whether a command is late only because a flood leaves its client a small share of the blocks. The client's commands then wait for
