@@ -118,7 +118,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
         }
     }
 
-    /// <summary>Charges an answered query. Returns how long its connection must pause.</summary>
+    /// <summary>Charges an answered query. Returns how long the member's next one must wait.</summary>
     public TimeSpan ChargeQuery(Payer member, double cost)
     {
         lock (_lock)

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// Measures how long a view waits for the network, by the fastest commit of this replica's own blocks. Load cannot raise that minimum,
-/// and no peer can lower it. Only the consensus actor reports blocks; any thread may read the result.
+/// Measures how long a view waits for the network, by the fastest commit of this replica's own blocks. That includes the work for the
+/// lightest load so far. Only the consensus actor reports blocks; any thread may read the result.
 /// </summary>
 internal sealed class NetworkWait(TimeProvider time)
 {

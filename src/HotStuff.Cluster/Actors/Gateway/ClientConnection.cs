@@ -169,14 +169,7 @@ public sealed class ClientConnection
 
     internal bool TrySendResults(Replies replies) => _outbox.TrySendResults(replies);
 
-    internal bool TrySendAnswer(ExecutorActor.Answered answer)
-    {
-        // A session that only reads may have shown its grant before it connected here.
-        var member = answer.Owner is null ? Payer : new(answer.Owner);
-        var cost = Price.OfQuery(answer.QueryBytes + answer.Result.Length, answer.Took, isSigned: ReplyKey is null);
-        PauseFor(_accounts.ChargeQuery(member, cost));
-        return _outbox.TrySendAnswer(answer);
-    }
+    internal bool TrySendAnswer(ExecutorActor.Answered answer) => _outbox.TrySendAnswer(answer);
 
     internal void RejectAsExpired(CommandSegment segment) => _outbox.RejectAsExpired(segment);
 
@@ -187,7 +180,16 @@ public sealed class ClientConnection
     internal void TellEpoch(Epoch current) => _outbox.TellEpoch(current);
 
     /// <summary>Charges a request that orders no commands. The reader pauses until the member has paid for it.</summary>
-    internal void ChargeOverhead(double cost) => PauseFor(_accounts.ChargeOverhead(Payer, cost));
+    internal void ChargeOverhead(double cost)
+    {
+        var (time, pause) = (_options.TimeProvider, _accounts.ChargeOverhead(Payer, cost));
+        if (pause > Pause)
+            Volatile.Write(ref _pausedUntil, time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency));
+    }
+
+    /// <inheritdoc cref="Accounts.ChargeQuery"/>
+    internal TimeSpan ChargeQuery(Payer member, long bytes, TimeSpan took) =>
+        _accounts.ChargeQuery(member, Price.OfQuery(bytes, took, isSigned: ReplyKey is null));
 
     internal void End(ClientDisconnect reason) => End(reason, atOnce: true);
 
@@ -242,13 +244,6 @@ public sealed class ClientConnection
             return;
         _outbox.Drop();
         _ = _options.Runtime.CancelAsync(_ending);
-    }
-
-    private void PauseFor(TimeSpan pause)
-    {
-        var time = _options.TimeProvider;
-        if (pause > TimeSpan.Zero && pause > Pause)
-            Volatile.Write(ref _pausedUntil, time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency));
     }
 
     private async Task PauseAsync()

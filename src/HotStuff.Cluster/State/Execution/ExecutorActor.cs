@@ -13,6 +13,9 @@ namespace HotStuff.Cluster;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 {
+    // Lets several answers share a message.
+    private static readonly TimeSpan MinQueryPause = TimeSpan.FromMilliseconds(5);
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ExecutorSetup _setup;
     private readonly Height _committed;
@@ -36,7 +39,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         var answer = new AnswerQuery();
         _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, pause => ExecuteAfter(pause, self));
         setup.Backend.Failed = () => self.Tell(new StateFailed());
-        _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(answer)) { Time = setup.Time };
+        _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(answer))
+        {
+            Time = setup.Time,
+            ResumeAfter = (member, pause) => Timers!.StartSingleTimer(member, new ResumeQueries(member), pause + MinQueryPause),
+        };
         _pusher = new ChangePusher(setup.State, _queries, _backlog, self, setup.Gateway);
         _digests = new DigestScheduler(
             setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
@@ -158,6 +165,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case AnswerQuery:
                 _queries.AnswerNext();
                 WatchQueries();
+                break;
+            case ResumeQueries resume:
+                _queries.Members.Resume(resume.Member);
                 break;
             case AnswerDigests:
                 _digests.Answer();
@@ -312,13 +322,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>The answer to a query, from the state at that height.</summary>
     public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)
     {
-        /// <summary>The owner of the asker's grant, who pays for <see cref="Took"/> and <see cref="QueryBytes"/>.</summary>
-        internal string? Owner { get; init; }
-
-        internal TimeSpan Took { get; init; }
-
-        internal int QueryBytes { get; init; }
-
         /// <summary>Whether the query was answered, and if not, why.</summary>
         public QueryOutcome Outcome { get; init; }
 
@@ -348,6 +351,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private sealed record AnswerDigests;
 
     private sealed record AnswerQuery;
+
+    private sealed record ResumeQueries(Payer Member);
 
     private sealed record ExpireQueries;
 }

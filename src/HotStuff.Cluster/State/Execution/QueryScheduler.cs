@@ -34,6 +34,11 @@ internal sealed class QueryScheduler(
 
     public TimeProvider Time { get; init; } = HostRuntime.Default.Time;
 
+    /// <summary>Requests <see cref="MemberQueries.Resume"/> after a pause.</summary>
+    public Action<Payer, TimeSpan> ResumeAfter { get; init; } = (_, _) => { };
+
+    public MemberQueries Members => field ??= new(this);
+
     public bool HasWaiting => _waiting.Count > 0;
 
     public void Ask(ExecutorActor.Ask ask, IActorRef asker)
@@ -43,7 +48,7 @@ internal sealed class QueryScheduler(
         else if (ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead && ask.Waiting?.TryBegin(ask.Query.Length) == true)
             _waiting.Add(new Waiting(ask, asker, Time.GetTimestamp()));
         else
-            Reply(ask, asker, default, QueryOutcome.Behind, Time.GetTimestamp());
+            Reply(ask, asker, (default, QueryOutcome.Behind), isFollowed: false);
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
@@ -103,18 +108,21 @@ internal sealed class QueryScheduler(
     private static void Wake(ExecutorActor.Ask ask, IActorRef asker) =>
         ask.Waiting!.End(ask.Query.Length, () => asker.Tell(ask with { Waiting = null }, ActorRefs.NoSender));
 
-    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker) => Schedule(ask.Asker, () => Answer(ask, asker));
-
-    private void Answer(ExecutorActor.Ask ask, IActorRef asker)
+    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
     {
-        var began = Time.GetTimestamp();
+        if (ask.Asker is ClientConnection connection)
+            Members.Add(connection, isFollowed => Reply(ask, asker, Answer(ask), isFollowed));
+        else
+            Schedule(ask.Asker, () => Reply(ask, asker, Answer(ask), _ready.HasItemsOf(ask.Asker)));
+    }
+
+    private (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask)
+    {
         if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
-        {
-            Reply(ask, asker, verdict, QueryOutcome.Answered, began);
-            return;
-        }
+            return (verdict, QueryOutcome.Answered);
 
         _answer.ResetWrittenCount();
+        var began = Time.GetTimestamp();
         string? denial = null;
         byte[] result;
         try
@@ -126,8 +134,7 @@ internal sealed class QueryScheduler(
             else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer))
             {
                 // The client orders the read, which is counted then.
-                Reply(ask, asker, default, QueryOutcome.Behind, began);
-                return;
+                return (default, QueryOutcome.Behind);
             }
 
             result = denial is null ? _answer.WrittenSpan.ToArray() : Encoding.UTF8.GetBytes(denial);
@@ -137,13 +144,12 @@ internal sealed class QueryScheduler(
             // Queries do not change the state. If even a lack of memory stopped the node, one client could stop all replicas.
             Warn(exception);
             Count(ask, began, RequestOutcome.Failed);
-            Reply(ask, asker, default, QueryOutcome.Failed, began);
-            return;
+            return (default, QueryOutcome.Failed);
         }
 
         state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
         Count(ask, began, denial is null ? null : RequestOutcome.Denied);
-        Reply(ask, asker, result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied, began);
+        return (result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied);
     }
 
     /// <summary>Without an outcome, the answer tells it.</summary>
@@ -153,18 +159,17 @@ internal sealed class QueryScheduler(
             requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
-    private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome, long began)
+    /// <summary>Returns the bytes of the query and its answer.</summary>
+    private long Reply(ExecutorActor.Ask ask, IActorRef asker, (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) answer, bool isFollowed)
     {
-        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result)
+        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, answer.Result)
         {
-            Outcome = outcome,
+            Outcome = answer.Outcome,
             LatestDigest = ask.LatestDigest,
-            IsFollowed = _ready.HasItemsOf(ask.Asker),
-            Owner = state.OwnerOf(ask.Client),
-            Took = Time.GetElapsedTime(began),
-            QueryBytes = ask.Query.Length,
+            IsFollowed = isFollowed,
         });
-        backlog.Add(asker, result.Length);
+        backlog.Add(asker, answer.Result.Length);
+        return (long)ask.Query.Length + answer.Result.Length;
     }
 
     private void Warn(Exception exception)

@@ -186,17 +186,26 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_query_is_charged_to_the_owner_of_its_grant()
+    public async Task The_queries_of_a_member_in_debt_wait_while_its_commands_are_still_read()
     {
+        var (member, runs, pauses) = (new Payer(Owner: null, System.Net.IPAddress.Loopback), 0, new List<Payer>());
+        var state = new StateMachine.ReplicatedState(new StateMachine.KeyValueStore(), _genesis.Limits);
+        var queries = new QueryScheduler(state, Sys.Log, null, new(), () => runs++) { ResumeAfter = (who, _) => pauses.Add(who) };
         _accounts.SetBatches(new Payer("beta"), waiting: 0, inFlight: 1);
         _time.Advance(TimeSpan.FromSeconds(1));
+        _accounts.ChargeQuery(member, cost: 5);
         await _client.SendAsync(FrameType.QueryRequest, new QueryRequest());
         var ask = _executor.ExpectMsg<ExecutorActor.Ask>();
+        queries.Ask(ask, TestActor);
+        queries.AnswerNext();
 
-        _gateway.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, default, default) { Owner = "alpha", Took = TimeSpan.FromSeconds(5) });
-        AwaitGateway();
+        queries.Ask(ask with { Id = 2 }, TestActor);
+        await SubmitAsync(Batch(1), RightsOutcome.Allowed);
 
-        Assert.Equal(2, _accounts.ChargeQuery(new Payer("alpha"), 0).TotalSeconds, 0.001);
+        Assert.Equal((1, member), (runs, Assert.Single(pauses)));
+        queries.Members.Resume(member);
+        queries.AnswerNext();
+        Assert.Equal([0L, 2L], ReceiveN(2).Cast<ExecutorActor.Answered>().Select(answer => answer.Id));
     }
 
     private void AwaitGateway()
