@@ -33,7 +33,7 @@ public static class HandoverCodec
         return buffer;
     }
 
-    /// <summary>Decodes untrusted bytes without verifying; null unless canonical.</summary>
+    /// <summary>Decodes untrusted bytes without verifying; null if they are malformed.</summary>
     public static Handover? TryDecode(ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
@@ -49,6 +49,9 @@ public static class HandoverCodec
         var rest = encoded[reader.Position..];
         if (CommandSegment.TryRead(ref rest, int.MaxValue) is not { } change || !rest.IsEmpty || !EpochChange.IsChange(change))
             return null;
+        // No signature covers a client's proof, so any sender could add one. It is dropped, because earlier releases may have stored it.
+        if (change.IsSigned)
+            change = CommandSegment.Create(change.Client, change.FirstSequence, [.. change]);
         var statement = new EndStatement(epoch, height, closing, opening, change.BodyDigest);
         return new Handover(new EndCertificate(statement, new Signature(encoded.Slice(start, length))), change);
     }

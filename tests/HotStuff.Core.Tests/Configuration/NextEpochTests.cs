@@ -232,6 +232,41 @@ public sealed class NextEpochTests
         Assert.Contains("its name cannot change", renamed.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    [InlineData(1000)]
+    public void Replicas_vote_for_a_change_only_without_its_repeated_or_invalid_approvals(int signer)
+    {
+        var (changes, honest) = (new ApprovedChanges(Current, latestVersion: 1), Approve(Replace(3), 0, 1, 2, 4));
+        var added = new SignatureShare(new ReplicaId(signer), honest.Approvals[0].Signature);
+        var padded = new NextEpoch(honest.Configuration, [.. honest.Approvals.Add(added).OrderBy(approval => approval.Signer)]);
+
+        Assert.False(changes.IsApproved(padded.ToChange(Current.Limits)));
+        Assert.True(changes.IsApproved(padded.WithValidApprovals(Current).ToChange(Current.Limits)));
+        Assert.Equal(honest.Approvers, padded.WithValidApprovals(Current).Approvers);
+    }
+
+    [Fact]
+    public void Replicas_do_not_vote_for_a_change_that_is_split_into_more_commands_than_necessary()
+    {
+        var split = Approve(Replace(3), 0, 1, 2).ToChange(Current.Limits with { MaxCommandBytes = 1 });
+
+        Assert.False(new ApprovedChanges(Current, latestVersion: 1).IsApproved(split));
+    }
+
+    [Fact]
+    public void A_handover_loses_a_client_proof_that_its_sender_has_added()
+    {
+        var change = EpochChange.Create(new Epoch(1), new byte[10]);
+        var padded = CommandSegment.Create(Current.ChainId, new Padder(), 1, Height.Genesis, [new byte[10]]);
+        var end = new EndCertificate(new EndStatement(default, default, default, default, change.BodyDigest), new Signature(new byte[1]));
+
+        var decoded = HandoverCodec.TryDecode(HandoverCodec.Encode(new Handover(end, padded)))!;
+
+        Assert.Equal(HandoverCodec.Encode(new Handover(end, change)), HandoverCodec.Encode(decoded));
+    }
+
     [Fact]
     public void A_change_that_is_forwarded_again_is_not_decoded_again()
     {
@@ -325,5 +360,14 @@ public sealed class NextEpochTests
         var signed = SignedBytes.End(chain.Latest.ChainId, statement);
         var shares = keys.Take(3).Select(key => new SignatureShare(key.Replica, key.CreateSigner().SignShare(signed))).ToList();
         return new Handover(MessageVerifier.Create(chain.Latest, chain.End).Combine(statement, shares).Certificate!.Value, change);
+    }
+
+    private sealed class Padder : IClientSigner
+    {
+        public ClientId Client => EpochChange.Client;
+
+        public ReadOnlyMemory<byte> PublicKey => new byte[SegmentProof.KeySize];
+
+        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[SegmentProof.SignatureSize]);
     }
 }

@@ -86,6 +86,7 @@ internal sealed class EpochOperations(
             return $"{self} is an observer: submit the epoch to a validator, or with hotstuff epoch submit";
         if ((WhyNotKnown(next) ?? EpochRules.WhyNot(current, next.Configuration)) is { } wrong)
             return wrong;
+        next = next.WithValidApprovals(current);
         if (next.Problem(current) is not { } missing)
             return MissingKeys(next) ?? Submit(next, current, consensus);
         if (next.ApprovedBy(current).Count == 0)

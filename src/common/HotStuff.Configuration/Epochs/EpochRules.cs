@@ -117,7 +117,7 @@ internal static class EpochRules
 /// <summary>
 /// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.
 /// Outdated replicas thus withhold their votes, so no epoch starts that a quorum cannot run. The same holds for a change that names
-/// another state machine than <paramref name="machine"/>.
+/// another state machine than <paramref name="machine"/>. The chain keeps a change for ever, so it must have no unsigned additions.
 /// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion, string? machine = null) : IEpochChanges
 {
@@ -130,6 +130,7 @@ internal sealed class ApprovedChanges(EpochConfiguration current, int latestVers
         if (change.Encoded.Span.SequenceEqual(_lastApproved))
             return true;
         if (NextEpoch.TryRead(change) is not { } next || next.Problem(current) is not null
+            || !next.WithValidApprovals(current).ToChange(current.Limits).Encoded.Span.SequenceEqual(change.Encoded.Span)
             || next.Configuration.StateMachineVersion > latestVersion
             || (machine is not null && !MachineNames.Fits(next.Configuration.Limits.StateMachine, machine)))
         {

@@ -230,6 +230,16 @@ public sealed class NextEpoch
         return new NextEpoch(Configuration, [.. valid.DistinctBy(approval => approval.Signer).Take(current.Committee.OneHonest)]);
     }
 
+    /// <summary>Keeps one valid approval for each key. Nobody signs the list, and every later receipt would carry its padding.</summary>
+    internal NextEpoch WithValidApprovals(EpochConfiguration current) => new(
+        Configuration,
+        [
+            .. Approvals.Select(approval => (Approval: approval, IsOfNext: IsValid(approval, Configuration)))
+                .Where(one => one.IsOfNext || IsValid(one.Approval, current))
+                .DistinctBy(one => (one.Approval.Signer, one.IsOfNext))
+                .Select(one => one.Approval),
+        ]);
+
     private byte[] Statement => SignedBytes.Approval(Configuration.ChainId, Configuration.Epoch, Digest);
 
     private static List<ReplicaId> ApprovedBy(EpochConfiguration configuration, IEnumerable<SignatureShare> approvals, byte[] statement) =>
@@ -254,8 +264,11 @@ public sealed class NextEpoch
 
     /// <summary>Unlike a quorum, an owner's consent can come from its observer.</summary>
     internal bool HasApproved(ReplicaId node, EpochConfiguration epoch) =>
-        (epoch.Find(node) is null ? epoch.ObserverIdentities : epoch.Identities) is { } keys
-        && Approvals.Any(approval => approval.Signer == node && keys.Verify(node, Statement, approval.Signature));
+        Approvals.Any(approval => approval.Signer == node && IsValid(approval, epoch));
+
+    private bool IsValid(SignatureShare approval, EpochConfiguration epoch) =>
+        (epoch.Find(approval.Signer) is null ? epoch.ObserverIdentities : epoch.Identities) is { } keys
+        && keys.Verify(approval.Signer, Statement, approval.Signature);
 
     private string? Missing(EpochConfiguration configuration, OwnerNames names, EpochConfiguration? before = null)
     {
