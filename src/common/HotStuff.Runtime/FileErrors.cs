@@ -11,6 +11,8 @@ internal static class FileErrors
     private const int DiskFull = unchecked((int)0x80070070);
     private const int FileTooLarge = unchecked((int)0x800700DF);
 
+    private static readonly string[] LocalCauses = ["Permission denied", "quota exceeded", "Too many open files", "Cannot allocate memory"];
+
     public static bool Is(Exception problem) => problem is IOException or UnauthorizedAccessException || IsTooLarge(problem);
 
     /// <summary>Whether another handle has locked the file. The numbers are EWOULDBLOCK on Linux and on macOS.</summary>
@@ -19,6 +21,12 @@ internal static class FileErrors
     /// <summary>Also recognizes the errors of RocksDB, which have no code, and use the words of Unix on all systems.</summary>
     public static bool IsDiskFull(Exception problem) =>
         problem.HResult is DiskFull or HandleDiskFull || problem.Message.Contains("No space left", StringComparison.Ordinal);
+
+    /// <summary>Whether this process lacks space, memory, file handles or a permission, which says nothing about the data.</summary>
+    /// <remarks>RocksDB's errors have only a text, and .NET has the same texts on Unix.</remarks>
+    public static bool IsLocal(Exception problem) =>
+        problem is UnauthorizedAccessException or OutOfMemoryException || IsDiskFull(problem) || IsTooLarge(problem)
+        || Array.Exists(LocalCauses, cause => problem.Message.Contains(cause, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>One line for an error whose file is unknown. Most of .NET's messages contain the path.</summary>
     public static string Describe(Exception problem) => IsTooLarge(problem)

@@ -148,6 +148,9 @@ public sealed class StoreException : HotStuffException
     /// <summary>Whether only the entries of the state are damaged, which the next startup repairs.</summary>
     internal bool IsDamagedState { get; init; }
 
+    /// <summary>Whether the data may be intact, but this machine cannot read it now.</summary>
+    internal bool IsLocal { get; init; }
+
     /// <summary>How the data is damaged, without the remedy, which suits only a replica of a running chain.</summary>
     internal string? Damage { get; init; }
 }

@@ -55,7 +55,7 @@ internal static class StoreFiles
         }
     }
 
-    private static StoreException InUse(string directory) => new($"{directory} is in use: stop its node first");
+    private static StoreException InUse(string directory) => new($"{directory} is in use: stop its node first") { IsLocal = true };
 
     [System.Runtime.Versioning.UnsupportedOSPlatform("macos")]
     private static bool TryLock(FileStream file)

@@ -6,7 +6,8 @@ namespace HotStuff.Offline;
 
 /// <summary>
 /// What a backup, an archive or a data directory offers to a <see cref="RestorePlan"/>. Nothing in it is trusted. Damage is noted and not
-/// thrown, so that one bad copy does not keep the owners from using the others.
+/// thrown, so that one bad copy does not keep the owners from using the others. A failure of this machine is thrown, because
+/// it must not make the restore choose an older copy.
 /// </summary>
 internal sealed class ChainCopy(string name) : IDisposable
 {
@@ -133,12 +134,27 @@ internal sealed class ChainCopy(string name) : IDisposable
             read();
             return true;
         }
-        catch (Exception problem) when (problem is not OperationCanceledException)
+        catch (Exception problem) when (problem is not (OperationCanceledException or StoreException { IsLocal: true }))
         {
+            if (FileErrors.IsLocal(problem.GetBaseException()))
+                throw LocalFailure(problem.GetBaseException());
             // Stores and snapshots are parsed by code that expects a node's own data, so a crafted one can cause any exception.
             _breaks++;
             Note((problem as StoreException)?.Damage ?? problem.Message);
             return false;
+        }
+    }
+
+    /// <summary>Creates a temporary directory that lasts as long as this copy.</summary>
+    public ScratchDirectory CreateScratch()
+    {
+        try
+        {
+            return Own(ScratchDirectory.Create());
+        }
+        catch (IOException problem)
+        {
+            throw LocalFailure(problem);
         }
     }
 
@@ -153,5 +169,13 @@ internal sealed class ChainCopy(string name) : IDisposable
     {
         while (_owned.TryPop(out var resource))
             resource.Dispose();
+    }
+
+    private StoreException LocalFailure(Exception problem)
+    {
+        var message = $"{name} may be intact, but cannot be read here: {FileErrors.Describe(problem).TrimEnd('.')}. "
+            + $"Check the permissions, the memory and the space in the temporary directory {Path.GetTempPath()} (TMPDIR). "
+            + "To do without this copy, leave it out";
+        return new StoreException(message, problem) { IsLocal = true };
     }
 }

@@ -13,7 +13,7 @@ internal sealed class StoreScan(ChainCopy copy, Genesis genesis, WorkProgress pr
     /// <summary>Opening a store writes to it, so this opens a temporary duplicate. The entries of the state are read in place.</summary>
     public void AddDirectory(string directory)
     {
-        var duplicate = copy.Own(ScratchDirectory.Create()).PathOf("store");
+        var duplicate = copy.CreateScratch().PathOf("store");
         StoreFiles.Duplicate(directory, duplicate, bytes => progress.Bytes("read", bytes));
         IReplicaStore store;
         try

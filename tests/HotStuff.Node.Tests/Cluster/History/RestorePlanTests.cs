@@ -124,6 +124,22 @@ public sealed class RestorePlanTests : IDisposable
         AssertReports("warning: bad is damaged or altered", Plan(damaged, BackupOf("good", Blocks[..5])));
     }
 
+    [Fact]
+    public void A_failure_of_this_machine_is_not_taken_for_damage_in_a_copy()
+    {
+        Exception[] failures =
+        [
+            new IOException("No space left on device"),
+            new UnauthorizedAccessException(),
+            new InsufficientMemoryException(),
+            new StoreException("cannot open the store", new IOException("IO error: 000004.sst: Too many open files")),
+        ];
+
+        Assert.All(failures, failure => Assert.Matches(
+            "^newest may be intact, but cannot be read here: (?!newest).*TMPDIR",
+            Assert.Throws<StoreException>(() => ChainCopy.Read("newest", copy => copy.Try(() => throw failure))).Message));
+    }
+
     [Theory]
     [InlineData(-5)] // The record's kind.
     [InlineData(-3)] // Its length, which then reaches beyond the end of the file.
