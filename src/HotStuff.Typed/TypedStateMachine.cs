@@ -235,7 +235,10 @@ public abstract partial class TypedStateMachine
     /// The migrations that run, one after the other, before <see cref="Begin"/>; by default none. In typed format 3, each block visits a
     /// limited number of rows, and requests and timers wait for the last one.
     /// </summary>
-    /// <remarks>It is called in each of these blocks, so the list must depend only on the version. Exceptions stop the replicas.</remarks>
+    /// <remarks>
+    /// It is called in each of these blocks, so the list must depend only on the version. If a migration throws for a row, its writes for
+    /// that row are rolled back, and it continues with the next.
+    /// </remarks>
     /// <param name="version">The version that begins.</param>
     protected virtual IReadOnlyList<TableMigration> MigrationsTo(int version) => [];
 

@@ -15,6 +15,7 @@ internal enum InspectedView
     Block,
     Refusals,
     Storage,
+    Unmigrated,
 }
 
 /// <summary>Asks for one page of a view.</summary>
@@ -39,6 +40,7 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
             InspectedView.Tables => new Listing(state.Machine.Tables().Select(Describe), Next: null),
             InspectedView.Rows => state.Machine.Rows(Rows!, paging),
             InspectedView.Timers => state.Machine.Timers(paging),
+            InspectedView.Unmigrated => state.Machine.Unmigrated(paging),
             InspectedView.Changes => state.Changes(paging),
             InspectedView.Storage => state.Storage(),
             InspectedView.Refusals => state.Refusals(Caller, paging),

@@ -51,6 +51,8 @@ internal class MachineViews(IStateMachine machine)
 
     public virtual Listing Timers(Paging paging) => throw Lacks("timers", "a TypedStateMachine");
 
+    public virtual Listing Unmigrated(Paging paging) => throw Lacks("migrations", "a TypedStateMachine");
+
     public virtual Listing Changes(Paging paging) => throw Lacks("changes", "a TypedStateMachine");
 
     /// <summary>The shares of an epoch's members in the stored responses of a typed service.</summary>

@@ -18,6 +18,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     // change.
     private byte[]? _position;
 
+    // The overlay's earlier entries for the writes of the running attempt. A null value is a removal.
+    private Stack<(byte[] Key, bool Existed, byte[]? Value)>? _overwritten;
+
     private enum Use
     {
         None,
@@ -117,14 +120,46 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             throw new ArgumentException($"The key has {key.Length} bytes; allowed: 1 to {IStateStore.MaxKeyBytes}.", nameof(key));
         if (value.Length > IStateStore.MaxValueBytes)
             throw new ArgumentException($"The value has {value.Length} bytes; allowed: {IStateStore.MaxValueBytes}.", nameof(value));
+        Remember(key);
         Changes.Put(key, value);
     }
 
     public void Delete(ReadOnlySpan<byte> key)
     {
         var changes = Changes;
-        if (EntryStore.IsKey(key))
-            changes.PutRemoval(key);
+        if (!EntryStore.IsKey(key))
+            return;
+        Remember(key);
+        changes.PutRemoval(key);
+    }
+
+    /// <summary>Runs a part of a command. If it throws, its writes are rolled back, and earlier ones stay.</summary>
+    public void Attempt(Action part)
+    {
+        var overwritten = _overwritten = [];
+        try
+        {
+            part();
+        }
+        catch
+        {
+            CloseCursor();
+            foreach (var (key, existed, value) in overwritten)
+            {
+                if (!existed)
+                    Changes.Remove(key);
+                else if (value is null)
+                    Changes.PutRemoval(key);
+                else
+                    Changes.Put(key, value);
+            }
+
+            throw;
+        }
+        finally
+        {
+            _overwritten = null;
+        }
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
@@ -165,6 +200,10 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             yield return new KeyValuePair<byte[], byte[]>(cursor.Key.ToArray(), cursor.Value.ToArray());
         }
     }
+
+    private void Remember(ReadOnlySpan<byte> key) => _overwritten?.Push(Changes.TryFind(key, out var change)
+        ? (key.ToArray(), true, change.IsRemoval ? null : change.Value.ToArray())
+        : (key.ToArray(), false, null));
 
     private void CloseCursor()
     {

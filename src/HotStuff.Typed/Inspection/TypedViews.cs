@@ -78,6 +78,18 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         return pending.List(store.Entries, paging, DescribeTimer);
     }
 
+    public override Listing Unmigrated(Paging paging) =>
+        ListedRange.StartingWith([0, (byte)OwnEntry.UnmigratedRow]).List(store.Entries, paging, (entry, key) =>
+        {
+            var table = AllTables.FirstOrDefault(table => key.Bytes.AsSpan().StartsWith(table.Prefix));
+            return new JsonObject
+            {
+                ["version"] = OwnKeys.NumberOf(entry),
+                ["table"] = table?.Name,
+                ["key"] = table is null ? null : KeyOf(table.KeyFormat, key.Bytes.AsSpan(table.Prefix.Length)),
+            };
+        });
+
     public override Listing Changes(Paging paging)
     {
         var all = ListedRange.StartingWith([0, (byte)OwnEntry.Change]) with { IsDescending = true };

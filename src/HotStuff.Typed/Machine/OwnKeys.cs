@@ -7,6 +7,7 @@ internal enum OwnEntry : byte
 {
     Clock = (byte)'c',
     Expiry = (byte)'e',
+    UnmigratedRow = (byte)'f',
     UnnamedResponse = (byte)'g',
     Index = (byte)'i',
     Change = (byte)'j',

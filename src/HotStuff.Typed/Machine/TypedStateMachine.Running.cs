@@ -24,7 +24,7 @@ public abstract partial class TypedStateMachine
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         AdvanceClock(context);
-        BeginVersions();
+        BeginVersions(keepsFailedRows: true);
         RunTimers();
         _responses.ForgetOld(ref _clock);
 
@@ -47,7 +47,8 @@ public abstract partial class TypedStateMachine
     VersionStep IVersionedMachine.StepTowardsVersion(in CommandContext context)
     {
         AdvanceClock(context);
-        var written = BeginVersions();
+        // A rehearsal reports the exception, while the program can still be corrected.
+        var written = BeginVersions(keepsFailedRows: false);
         _clock.Write(_store);
         return new VersionStep(HasBegun: VersionBegun >= context.Version, IsMigrating, written);
     }
@@ -171,7 +172,7 @@ public abstract partial class TypedStateMachine
     }
 
     /// <summary>Does the block's share of the work for new versions, and returns the size of its writes.</summary>
-    private long BeginVersions()
+    private long BeginVersions(bool keepsFailedRows)
     {
         if (VersionBegun >= _context.Version)
             return 0;
@@ -183,7 +184,7 @@ public abstract partial class TypedStateMachine
             State.Begin(isCommand: true);
             try
             {
-                _clock.Phase = ContinueVersionStart(walk);
+                _clock.Phase = ContinueVersionStart(walk, keepsFailedRows);
                 mayContinue = _clock.Phase == VersionPhase.InForce;
                 if (!mayContinue)
                     Commit();
@@ -199,7 +200,7 @@ public abstract partial class TypedStateMachine
     }
 
     /// <summary>Builds the next version's indexes, runs its migrations, and begins it. Returns how far the step got.</summary>
-    private VersionPhase ContinueVersionStart(RowWalk walk)
+    private VersionPhase ContinueVersionStart(RowWalk walk, bool keepsFailedRows)
     {
         if (!IsMigrating)
         {
@@ -208,7 +209,8 @@ public abstract partial class TypedStateMachine
             (_clock.Version, _clock.Phase) = (_clock.Version + 1, VersionPhase.InForce);
         }
 
-        if (!walk.TryFinish(MigrationsTo(_clock.Version)))
+        var migrations = MigrationsTo(_clock.Version);
+        if (!walk.TryFinish(keepsFailedRows ? [.. migrations.Select(KeepingFailedRows)] : migrations))
             return VersionPhase.Migrating;
         Begin(_clock.Version);
         if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
@@ -225,6 +227,24 @@ public abstract partial class TypedStateMachine
 
         return VersionPhase.InForce;
     }
+
+    /// <summary>Clients choose the rows, so a row on which a migration throws must not stop the replicas.</summary>
+    private TableMigration KeepingFailedRows(TableMigration migration) => new(migration.Table, (key, row) =>
+    {
+        var before = _clock;
+        try
+        {
+            State.Attempt(() => migration.Visit(key, row));
+        }
+        catch (Exception exception) when (!IsOfMachine(exception))
+        {
+            _store.Entries.ThrowIfFailed();
+            _clock = before;
+            // The row's key may be too long to be a part of another.
+            State.Put(OwnKeys.Of(OwnEntry.UnmigratedRow, _clock.Version, Digest.Of(key).ToArray()), key);
+            Failed?.Invoke($"the migration of a row of {migration.Table.Name}", exception);
+        }
+    });
 
     private NewIndexes IndexesOfNextVersion() => new(Declarations, _clock.Version + 1, _store, State);
 

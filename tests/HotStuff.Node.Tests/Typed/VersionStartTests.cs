@@ -72,6 +72,34 @@ public sealed class VersionStartTests
         Assert.Null(Assert.Single(chain.Machine.ChangesOf(), change => change.StartsVersion).Rows);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_migration_rolls_back_and_lists_the_rows_for_which_it_throws_and_migrates_the_others(int format)
+    {
+        var chain = Upgrading(new PickyClub(), rows: 35, format);
+
+        for (var block = 0; block < 8; block++)
+            chain.Run(Envelope.Tick);
+
+        // Row 0 has also counted the 32 successful visits.
+        Assert.Equal($"{(32 * 100) + 3 + 32}", chain.Query(new SumFees()));
+        Assert.Equal(("1", "1", 2 * 35), (chain.Query(new FindMail("m7")), chain.Query(new FindMail("m8")), chain.IndexEntries.Count));
+        var listed = chain.State.Inspector.Machine.Unmigrated(new(Limit: 10)).Items.OrderBy(row => (int)row["key"]!);
+        Assert.Equal(["2 fellows 7", "2 fellows 8", "2 fellows 34"], listed.Select(row => $"{row["version"]} {row["table"]} {row["key"]}"));
+    }
+
+    [Fact]
+    public void A_rehearsal_reports_the_exception_of_a_migration()
+    {
+        var club = new PickyClub();
+        Upgrading(club, rows: 35);
+        var next = new CommandContext { Height = new(2), Version = 2, TypedFormat = 2 };
+
+        Assert.Throws<DuplicateKeyException>(() => ((IVersionedMachine)club).StepTowardsVersion(next));
+    }
+
     [Fact]
     public void Typed_format_2_begins_a_version_in_one_block()
     {
@@ -202,6 +230,19 @@ public sealed class VersionStartTests
         chain.Send(new Enroll(0, rows));
         chain.Enter(version: 2, format);
         return chain;
+    }
+
+    private sealed class PickyClub : SlowClub
+    {
+        protected override IReadOnlyList<TableMigration> MigrationsTo(int version) => version == 2 ? [Fellows.ForEachRow(Migrate)] : [];
+
+        private void Migrate(int id, Fellow fellow)
+        {
+            Fellows[id] = fellow with { Fee = 100 };
+            Fellows[0] = Fellows[0] with { Fee = Fellows[0].Fee + 1 };
+            if (id is 7 or 8 or 34 && Fellows.Remove(id))
+                Fellows[id] = id == 34 ? Fellows[-1] : fellow with { Mail = id == 7 ? "m1" : new string('x', 1100) };
+        }
     }
 
     private sealed class BrokenClub : Club

@@ -19,7 +19,8 @@ internal sealed class InspectCommand : FileCommand
     {
         Arity = ArgumentArity.ZeroOrMore,
         Description =
-            "tables, rows TABLE, timers, changes, storage, block HEIGHT or refusals, with the options of 'hotstuff pbm help inspect'",
+            "tables, rows TABLE, timers, changes, storage, block HEIGHT, refusals or unmigrated, "
+                + "with the options of 'hotstuff pbm help inspect'",
     };
 
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "Your own copy of the genesis file", "genesis.json", "FILE");

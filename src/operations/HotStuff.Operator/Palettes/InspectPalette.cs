@@ -36,6 +36,7 @@ internal sealed class InspectPalette : ICommandPalette
         View("storage", operand: null, "Lists how much of the storage quota each member uses, largest first"),
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
         View("refusals", operand: null, "Lists recent refusals with caller and reason, newest first", Caller, Limit, Cursor),
+        View("unmigrated", operand: null, "Lists the rows for which a migration has failed", Limit, Cursor),
     ];
 
     /// <exception cref="CommandProblemException">An argument is invalid.</exception>
@@ -53,7 +54,12 @@ internal sealed class InspectPalette : ICommandPalette
     /// <summary>Wraps the JSON of a <see cref="Listing"/>.</summary>
     public static CommandResult ResultOf(ViewRequest request, JsonNode page)
     {
-        var items = request.View == InspectedView.Block ? "commands" : request.View.ToString().ToLowerInvariant();
+        var items = request.View switch
+        {
+            InspectedView.Block => "commands",
+            InspectedView.Unmigrated => "unmigrated rows",
+            var view => view.ToString().ToLowerInvariant(),
+        };
         return new CommandResult
         {
             Shape = ResultShape.Page,
