@@ -1,3 +1,4 @@
+using Akka.Actor;
 using HotStuff.Cluster.Clients;
 
 namespace HotStuff.Cluster;
@@ -11,10 +12,7 @@ internal sealed class MemberQueries(QueryScheduler scheduler)
     // A member is listed while it has a turn or pauses.
     private readonly Dictionary<Payer, FairQueue<ClientConnection, Query>> _members = [];
 
-    /// <summary>Answers a query, and returns the bytes of query and answer. Another answer for its connection may follow.</summary>
-    public delegate long Answer(bool isFollowed);
-
-    public void Add(ClientConnection connection, Answer answer)
+    public void Add(ClientConnection connection, ExecutorActor.Ask ask, IActorRef asker)
     {
         var member = connection.Payer;
         if (!_members.TryGetValue(member, out var queue))
@@ -24,7 +22,7 @@ internal sealed class MemberQueries(QueryScheduler scheduler)
             scheduler.Schedule(member, () => AnswerNext(member));
         }
 
-        queue.Add(connection, new(connection, answer));
+        queue.Add(connection, new(connection, ask, asker));
     }
 
     public void Resume(Payer member)
@@ -39,14 +37,21 @@ internal sealed class MemberQueries(QueryScheduler scheduler)
     {
         var (queue, started) = (_members[member], scheduler.Time.GetTimestamp());
         var (connection, query) = queue.Next();
-        var bytes = query.Answer(isFollowed: queue.HasItemsOf(connection));
-        var took = scheduler.Time.GetElapsedTime(started);
+        var (took, pause) = (TimeSpan.Zero, TimeSpan.Zero);
+        if (!connection.IsEnding)
+        {
+            var answer = scheduler.Answer(query.Ask);
+            took = scheduler.Time.GetElapsedTime(started);
+            pause = connection.ChargeQuery(member, (long)query.Ask.Query.Length + answer.Result.Length, took);
+            scheduler.Reply(query.Ask, query.Asker, answer, isFollowed: pause == TimeSpan.Zero && queue.HasItemsOf(connection));
+        }
+
         queue.Charge(connection, took);
-        if (connection.ChargeQuery(member, bytes, took) is { Ticks: > 0 } pause)
+        if (pause > TimeSpan.Zero)
             scheduler.ResumeAfter(member, pause);
         else
             Resume(member);
     }
 
-    private readonly record struct Query(ClientConnection Connection, Answer Answer);
+    private readonly record struct Query(ClientConnection Connection, ExecutorActor.Ask Ask, IActorRef Asker);
 }

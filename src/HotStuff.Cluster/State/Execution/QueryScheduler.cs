@@ -111,12 +111,12 @@ internal sealed class QueryScheduler(
     private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
     {
         if (ask.Asker is ClientConnection connection)
-            Members.Add(connection, isFollowed => Reply(ask, asker, Answer(ask), isFollowed));
+            Members.Add(connection, ask, asker);
         else
             Schedule(ask.Asker, () => Reply(ask, asker, Answer(ask), _ready.HasItemsOf(ask.Asker)));
     }
 
-    private (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask)
+    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask)
     {
         if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
             return (verdict, QueryOutcome.Answered);
@@ -159,8 +159,7 @@ internal sealed class QueryScheduler(
             requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
-    /// <summary>Returns the bytes of the query and its answer.</summary>
-    private long Reply(ExecutorActor.Ask ask, IActorRef asker, (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) answer, bool isFollowed)
+    public void Reply(ExecutorActor.Ask ask, IActorRef asker, (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) answer, bool isFollowed)
     {
         asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, answer.Result)
         {
@@ -169,7 +168,6 @@ internal sealed class QueryScheduler(
             IsFollowed = isFollowed,
         });
         backlog.Add(asker, answer.Result.Length);
-        return (long)ask.Query.Length + answer.Result.Length;
     }
 
     private void Warn(Exception exception)
