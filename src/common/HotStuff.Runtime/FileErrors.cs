@@ -11,7 +11,8 @@ internal static class FileErrors
     private const int DiskFull = unchecked((int)0x80070070);
     private const int FileTooLarge = unchecked((int)0x800700DF);
 
-    private static readonly string[] LocalCauses = ["Permission denied", "quota exceeded", "Too many open files", "Cannot allocate memory"];
+    private static readonly string[] LocalCauses =
+        ["Permission denied", "File too large", "quota exceeded", "Too many open files", "Cannot allocate memory"];
 
     public static bool Is(Exception problem) => problem is IOException or UnauthorizedAccessException || IsTooLarge(problem);
 
