@@ -217,6 +217,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
         var segment = CommandSegment.Create(_session, ++_executed, [command]);
         var results = _clients.Execute(segment, _chain.Machine, _chain.NextBlock()).GetEnumerator();
         results.MoveNext();
+        (_chain.Machine as IExplainedMachine)?.ThrowIfMigrationFailed();
         return results.Current with { Height = new Height(_chain.Height) };
     }
 

@@ -11,6 +11,11 @@ internal interface IExplainedMachine
     /// <summary>Null if the requests have no names.</summary>
     IRequestLabels? Labels => null;
 
+    /// <summary>Throws, once, the last exception of a migration. Replicas only log it, but a test or rehearsal must fail.</summary>
+    void ThrowIfMigrationFailed(int sinceVersion = 1)
+    {
+    }
+
     string Describe(ReadOnlySpan<byte> command);
 
     string DescribeResult(ReadOnlySpan<byte> command, ReadOnlySpan<byte> result);

@@ -82,6 +82,9 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
     /// <inheritdoc/>
     public void Restore(ReadOnlySpan<byte> snapshot) => _machine.Restore(snapshot);
 
+    void IExplainedMachine.ThrowIfMigrationFailed(int sinceVersion) =>
+        (_machine as IExplainedMachine)?.ThrowIfMigrationFailed(sinceVersion);
+
     string IExplainedMachine.Describe(ReadOnlySpan<byte> command) => Explanations.OfCommand(_machine, command);
 
     string IExplainedMachine.DescribeResult(ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) => Result(command, result);

@@ -222,6 +222,8 @@ public sealed class TestCluster : IAsyncDisposable
             await new TypedClient(_ticker).TickAsync();
             return hasBegun ? null : $"version {version} is still building its indexes or migrating rows";
         });
+        foreach (var (_, service) in Running)
+            (service.Typed as IExplainedMachine)?.ThrowIfMigrationFailed(version);
     }
 
     /// <summary>Waits until all replicas that were not killed have the same state. Stop submitting commands first.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.ExceptionServices;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Consensus;
@@ -17,6 +18,8 @@ public abstract partial class TypedStateMachine
     // Leaves room for the framing of a result.
     private const int MaxReadBytes = ClientTable.MaxLongBytes - 1024;
 
+    private (int Version, Exception Exception)? _migrationFailure;
+
     Height IChangeFeed.LastChanged => Journal.LastChanged(_store, Clock.Read(_store));
 
     private int VersionBegun => IsMigrating ? _clock.Version - 1 : _clock.Version;
@@ -24,7 +27,7 @@ public abstract partial class TypedStateMachine
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         AdvanceClock(context);
-        BeginVersions(keepsFailedRows: true);
+        BeginVersions();
         RunTimers();
         _responses.ForgetOld(ref _clock);
 
@@ -47,10 +50,20 @@ public abstract partial class TypedStateMachine
     VersionStep IVersionedMachine.StepTowardsVersion(in CommandContext context)
     {
         AdvanceClock(context);
-        // A rehearsal reports the exception, while the program can still be corrected.
-        var written = BeginVersions(keepsFailedRows: false);
+        var written = BeginVersions();
         _clock.Write(_store);
+        // Only at the end, because an exception in Begin is worse.
+        if (VersionBegun >= context.Version)
+            ((IExplainedMachine)this).ThrowIfMigrationFailed(context.Version);
         return new VersionStep(HasBegun: VersionBegun >= context.Version, IsMigrating, written);
+    }
+
+    void IExplainedMachine.ThrowIfMigrationFailed(int sinceVersion)
+    {
+        if (_migrationFailure is not var (version, exception) || version < sinceVersion)
+            return;
+        _migrationFailure = null;
+        ExceptionDispatchInfo.Throw(exception);
     }
 
     void IStateMachine.Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => ((IStateMachine)this).Query(default, query, result);
@@ -172,7 +185,7 @@ public abstract partial class TypedStateMachine
     }
 
     /// <summary>Does the block's share of the work for new versions, and returns the size of its writes.</summary>
-    private long BeginVersions(bool keepsFailedRows)
+    private long BeginVersions()
     {
         if (VersionBegun >= _context.Version)
             return 0;
@@ -184,7 +197,7 @@ public abstract partial class TypedStateMachine
             State.Begin(isCommand: true);
             try
             {
-                _clock.Phase = ContinueVersionStart(walk, keepsFailedRows);
+                _clock.Phase = ContinueVersionStart(walk);
                 mayContinue = _clock.Phase == VersionPhase.InForce;
                 if (!mayContinue)
                     Commit();
@@ -200,7 +213,7 @@ public abstract partial class TypedStateMachine
     }
 
     /// <summary>Builds the next version's indexes, runs its migrations, and begins it. Returns how far the step got.</summary>
-    private VersionPhase ContinueVersionStart(RowWalk walk, bool keepsFailedRows)
+    private VersionPhase ContinueVersionStart(RowWalk walk)
     {
         if (!IsMigrating)
         {
@@ -209,8 +222,7 @@ public abstract partial class TypedStateMachine
             (_clock.Version, _clock.Phase) = (_clock.Version + 1, VersionPhase.InForce);
         }
 
-        var migrations = MigrationsTo(_clock.Version);
-        if (!walk.TryFinish(keepsFailedRows ? [.. migrations.Select(KeepingFailedRows)] : migrations))
+        if (!walk.TryFinish([.. MigrationsTo(_clock.Version).Select(KeepingFailedRows)]))
             return VersionPhase.Migrating;
         Begin(_clock.Version);
         if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
@@ -239,7 +251,7 @@ public abstract partial class TypedStateMachine
         catch (Exception exception) when (!IsOfMachine(exception))
         {
             _store.Entries.ThrowIfFailed();
-            _clock = before;
+            (_clock, _migrationFailure) = (before, (before.Version, exception));
             // The row's key may be too long to be a part of another.
             State.Put(OwnKeys.Of(OwnEntry.UnmigratedRow, _clock.Version, Digest.Of(key).ToArray()), key);
             Failed?.Invoke($"the migration of a row of {migration.Table.Name}", exception);

@@ -97,7 +97,19 @@ public sealed class VersionStartTests
         Upgrading(club, rows: 35);
         var next = new CommandContext { Height = new(2), Version = 2, TypedFormat = 2 };
 
-        Assert.Throws<DuplicateKeyException>(() => ((IVersionedMachine)club).StepTowardsVersion(next));
+        Assert.Throws<KeyNotFoundException>(() => ((IVersionedMachine)club).StepTowardsVersion(next));
+    }
+
+    [Fact]
+    public async Task A_test_in_memory_fails_once_with_the_exception_of_a_migration()
+    {
+        await using var client = new InMemoryClient(new PickyClub());
+        var club = new TypedClient(client);
+        await club.SendAsync(new Enroll(0, 35));
+        client.Version = 2;
+
+        await Assert.ThrowsAsync<KeyNotFoundException>(async () => await club.SendAsync(new Enroll(0, 0)));
+        Assert.Equal(2, await club.SendAsync(new Enroll(0, 0)));
     }
 
     [Fact]
