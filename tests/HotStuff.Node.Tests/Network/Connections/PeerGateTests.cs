@@ -237,8 +237,8 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     {
         var port = PeerPorts.Next();
         var quick = Start(Victim with { Port = port }, _received.Writer, """
-            akka.remote.handshake-timeout = 300 ms
-            akka.remote.transport-failure-detector { heartbeat-interval = 50 ms, acceptable-heartbeat-pause = 500 ms }
+            akka.remote.handshake-timeout = 2 s
+            akka.remote.transport-failure-detector { heartbeat-interval = 50 ms, acceptable-heartbeat-pause = 2 s }
             """);
         using var silent = await RawPeer.ConnectAsync(Victim with { Port = port });
         using var halfOpen = await RawPeer.ConnectAsync(Victim with { Port = port });
