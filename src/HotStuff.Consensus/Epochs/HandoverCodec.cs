@@ -49,7 +49,7 @@ public static class HandoverCodec
         var rest = encoded[reader.Position..];
         if (CommandSegment.TryRead(ref rest, int.MaxValue) is not { } change || !rest.IsEmpty || !EpochChange.IsChange(change))
             return null;
-        // No signature covers a client's proof, so any sender could add one. It is dropped, because earlier releases may have stored it.
+        // No signature covers a client's proof, so any sender could add one. It is dropped, because a stored handover may have one.
         if (change.IsSigned)
             change = CommandSegment.Create(change.Client, change.FirstSequence, [.. change]);
         var statement = new EndStatement(epoch, height, closing, opening, change.BodyDigest);

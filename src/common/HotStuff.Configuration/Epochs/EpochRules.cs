@@ -117,7 +117,7 @@ internal static class EpochRules
 /// <summary>
 /// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.
 /// Outdated replicas thus withhold their votes, so no epoch starts that a quorum cannot run. The same holds for a change that names
-/// another state machine than <paramref name="machine"/>. The chain keeps a change for ever, so it must have no unsigned additions.
+/// another state machine than <paramref name="machine"/>. A change is stored permanently, so it must have no unsigned additions.
 /// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion, string? machine = null) : IEpochChanges
 {
