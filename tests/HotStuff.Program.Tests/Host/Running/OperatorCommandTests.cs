@@ -131,6 +131,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         await Processes.AllEndedAsync([process]);
         (await cluster.RunAsync("kv", "put", "second", "x")).Succeeded();
         Assert.Contains($"r{leader} started", (await cluster.UpAsync()).Succeeded(), StringComparison.Ordinal);
+        await HasMembersAsync(leader, 4);
     }
 
     private string Address(int replica) => $"127.0.0.1:{cluster.BasePort + 400 + replica}";
@@ -149,8 +150,18 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     private async Task<long> NumberAsync(int replica, string field) => (await AskAsync(replica, "hotstuff status")).Data[field]!.GetValue<long>();
 
     private Task HasMembersAsync(int replica, int members) => Eventually.Holds(async () =>
-        (await AskAsync(replica, "cluster show")).Data.AsArray() is var shown
-        && shown.Count == members && shown.All(member => member!["status"]!.GetValue<string>() == "up" && member["reachability"]!.GetValue<string>() == "reachable"));
+    {
+        try
+        {
+            return (await AskAsync(replica, "cluster show")).Data.AsArray() is var shown
+                && shown.Count == members && shown.All(member => member!["status"]!.GetValue<string>() == "up" && member["reachability"]!.GetValue<string>() == "reachable");
+        }
+        catch (CommandProblemException problem) when (problem.Message.Contains("not in the management cluster", StringComparison.Ordinal))
+        {
+            // A restarted node is ready before it has joined.
+            return false;
+        }
+    });
 
     /// <summary>Commands as lines of standard input.</summary>
     private async Task<ProcessResult> LinesAsync(int replica, params string[] lines)
