@@ -11,7 +11,7 @@ public sealed record ProtocolLimits
     private const int WidestClientWindow = 1_000_000;
 
     /// <summary>The highest <see cref="TypedFormat"/> that this build supports. The command line creates chains with it.</summary>
-    public static int LatestTypedFormat => 3;
+    public static int LatestTypedFormat => 4;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
@@ -77,7 +77,7 @@ public sealed record ProtocolLimits
     public bool BatchDigests { get; init; }
 
     /// <summary>
-    /// The format in which a typed state machine stores responses and changes, 1 to 3 (<c>typedFormat</c> in the genesis file). An epoch
+    /// The format in which a typed state machine stores responses and changes, 1 to 4 (<c>typedFormat</c> in the genesis file). An epoch
     /// may raise it. With any state machine, format 2 also keeps a leader from backdating commands.
     /// </summary>
     public int TypedFormat { get; init; } = 1;
