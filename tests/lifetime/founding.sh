@@ -73,7 +73,7 @@ upgrade_owner() {
 
 adopt_new_terms() {
   step 'move to the formats of this build'
-  change_epoch --typed-format 3 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
+  change_epoch --typed-format 4 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
 }
 
 # This build disseminates the commands of full blocks separately, and the release must still receive complete blocks.

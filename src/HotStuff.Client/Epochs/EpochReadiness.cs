@@ -76,8 +76,9 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
             return "maxResultBytes (--wide)";
         var isBeforeFormat5 = report?.Version is ['0', '.', '1' or '2' or '3', '.', ..];
-        if (isBeforeFormat5 && next.Limits.TypedFormat >= 3 && Current.Limits.TypedFormat < 3)
-            return "typed format 3";
+        var typedFormat = isBeforeFormat5 ? 2 : report?.Version is ['0', '.', '4', '.', ..] ? 3 : ProtocolLimits.LatestTypedFormat;
+        if (next.Limits.TypedFormat > Math.Max(typedFormat, Current.Limits.TypedFormat))
+            return $"typed format {next.Limits.TypedFormat}";
         if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
             return "salvages that end the clients' sessions";
         if (isBeforeFormat5 && !next.Limits.Owners.IsEmpty && Current.Limits.Owners.IsEmpty)

@@ -66,7 +66,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public Option<int?> TypedFormat { get; } = WithDefault(
         NewOption.OptionalInteger(
             "--typed-format",
-            "The format in which a typed service stores responses and changes; it can only be raised",
+            "The format of the replicated state, for all state machines; it can only be raised",
             1,
             ProtocolLimits.LatestTypedFormat),
         defaults?.TypedFormat);
@@ -93,8 +93,9 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public static string CheckpointsOf(ProtocolLimits limits) => limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
 
     /// <summary>The limits of the next epoch.</summary>
+    /// <remarks>Scripts for 0.4.0 pass <c>--typed-format 3</c> with each feature that needs it. The draft keeps a later format.</remarks>
     public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current) =>
-        arguments.GivenValue(TypedFormat) is { } lower && lower < current.TypedFormat
+        arguments.GivenValue(TypedFormat) is { } lower && lower < Math.Min(current.TypedFormat, 3)
             ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}")
             : WithGiven(arguments, arguments.GivenValue(_wide) ? Wide(current) : current);
 

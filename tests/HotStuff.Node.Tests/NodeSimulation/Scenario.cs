@@ -25,7 +25,7 @@ internal static class Scenario
                 SignedCommands = true,
                 BatchDigests = true,
                 PagedCheckpoints = true,
-                TypedFormat = 3,
+                TypedFormat = 4,
                 SnapshotBlocks = NodePlan.MinSnapshotBlocks,
             },
             IsTyped = true,

@@ -180,17 +180,20 @@ public sealed class VersionStartTests
             EpochReview.Changes(current.Terms, next.Terms).Any(line => line.Contains("indexes in one block", StringComparison.Ordinal)));
     }
 
-    [Fact]
-    public void Typed_format_3_is_not_submitted_to_replicas_that_lack_it()
+    [Theory]
+    [InlineData(3, "0.2.0-alpha", "0.4.0")]
+    [InlineData(4, "0.2.0-alpha", "0.5.0-alpha.0.1")]
+    [InlineData(4, "0.4.0-alpha.0.1", "0.40.0")]
+    public void A_typed_format_is_not_submitted_to_replicas_that_lack_it(int format, string tooOld, string recent)
     {
-        var current = FirstEpoch(format: 2);
-        var next = NextEpoch.Draft(current, limits: current.Limits with { TypedFormat = 3 }).Configuration;
+        var current = FirstEpoch(format - 1);
+        var next = NextEpoch.Draft(current, limits: current.Limits with { TypedFormat = format }).Configuration;
         string? ObjectionOf(string version) => new EpochReadiness(
             new ChainStatus(current, [new() { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = version }]),
             next).WhyItWouldStop;
 
-        Assert.StartsWith("the binary of r0 does not support typed format 3", ObjectionOf("0.2.0-alpha"), StringComparison.Ordinal);
-        Assert.Null(ObjectionOf("0.4.0"));
+        Assert.StartsWith($"the binary of r0 does not support typed format {format}", ObjectionOf(tooOld), StringComparison.Ordinal);
+        Assert.Null(ObjectionOf(recent));
     }
 
     [Fact]
