@@ -120,7 +120,10 @@ function follow(chain, epoch, { number, signed, signature, body }) {
 // All known epochs and their ends: first those that the genesis file lists, which its reader trusts, and then those of the proof.
 function historyOf(chain, genesis, proof) {
   const [epochs, ends, trusted] = [[genesis], [], genesis.handovers ?? []];
-  require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
+  const first = proof.epoch - proof.handovers.length; // The proof may leave out the epochs that its verifier knows.
+  require(first >= 0, 'it needs at most one end-of-epoch certificate for each earlier epoch');
+  require(first <= trusted.length,
+    `its verifier must know epoch ${first}; ask for one with the end-of-epoch certificates since epoch ${trusted.length}`);
   for (const end of [...trusted, ...proof.handovers].map(hex).map(readHandover)) {
     if (ends[end.number]?.signed.equals(end.signed))
       continue;

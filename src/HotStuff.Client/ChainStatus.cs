@@ -55,6 +55,12 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Why <see cref="Configuration"/> must not be treated as the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
 
+    /// <summary>Whether f+1 validators are in the epoch of <see cref="Configuration"/>, with the same history.</summary>
+    internal bool IsWitnessed { get; init; }
+
+    /// <inheritdoc cref="WitnessedEpochs.Advice"/>
+    internal string? Advice { get; init; }
+
     /// <summary>Why a later epoch may have begun unnoticed, in one line; null if a quorum of validators reports this epoch.</summary>
     /// <remarks>A replica that has missed an epoch change reports the old epoch, and may be the only one that answers in time.</remarks>
     internal string? WhyUnconfirmed =>

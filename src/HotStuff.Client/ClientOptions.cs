@@ -84,10 +84,17 @@ public sealed record ClientOptions
     /// Called on a thread of the pool when the owners have salvaged the chain, or restored it from a backup, while this client was
     /// connected. Commands that completed earlier may be lost. The argument is the epoch in which the chain continues.
     /// </summary>
+    /// <remarks>
+    /// If the chain has lost the client's epoch, a <see cref="ReconnectingClient"/> connects again, and a <see cref="HotStuffClient"/>
+    /// must be replaced.
+    /// </remarks>
     public Action<Epoch>? HistoryChanged { get; init; }
 
     /// <summary>A later epoch that locates replicas, as <see cref="EpochFile"/> does.</summary>
     internal EpochConfiguration? KnownEpoch { get; init; }
+
+    /// <summary>What is left of a lost history. It takes the place of the remembered epochs, whose file may be read-only.</summary>
+    internal EpochChain? KeptEpochs { get; init; }
 
     /// <summary>Whether status requests ask for the pending epoch, which can be large.</summary>
     internal bool AsksForPendingEpoch { get; init; }
@@ -100,6 +107,9 @@ public sealed record ClientOptions
 
     /// <summary>Returns these options with the clock, sockets, threads and randomness of a runtime.</summary>
     internal ClientOptions On(HostRuntime runtime) => this with { Runtime = runtime, TimeProvider = runtime.Time };
+
+    /// <summary>Returns options that start from the genesis file alone, and remember no epochs.</summary>
+    internal ClientOptions WithoutMemory() => this with { Genesis = Genesis.Trusting(Genesis.Handovers) };
 
     /// <summary>Returns the first validation error in one line, or null.</summary>
     public string? Problem() => this switch

@@ -235,6 +235,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
             await _clientPort.OpenAsync(_actors, _epochOperations, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
             background.Start(stopping => _epochOperations.ExpireDraftsAsync(_actors.Consensus, stopping));
+            background.Start(stopping => NodeMemory.KeepAsync(_settings, Genesis, _opened.Epochs, stopping));
             var time = _opened.Runtime.Time;
             background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);
             JoinOps();

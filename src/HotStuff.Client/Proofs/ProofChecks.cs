@@ -20,14 +20,28 @@ internal static class ProofChecks
             return null;
         }
 
-        if (handovers.Count != epoch.Number)
+        if (handovers.Count > epoch.Number)
         {
-            problem = $"it is from epoch {epoch.Number} and contains {handovers.Count} end-of-epoch certificates; "
-                + "it needs one for each earlier epoch";
+            problem = $"{Describe(epoch, handovers)}; it needs at most one for each earlier epoch";
             return null;
         }
 
-        var known = EpochChain.TrustedBy(genesis).Merge(handovers, out problem);
+        // Remembered epochs only supply what the proof leaves out, so that it stays as valid as the complete proof.
+        var (start, first) = (EpochChain.TrustedBy(genesis), new Epoch(epoch.Number - handovers.Count));
+        if (start.Latest.Epoch < first)
+        {
+            var remembered = EpochMemory.KnownTo(genesis);
+            if (remembered.Latest.Epoch < first)
+            {
+                problem = $"{Describe(epoch, handovers)}, so its verifier must know epoch {first.Number}; "
+                    + $"ask for one with the certificates since epoch {remembered.Latest.Epoch.Number}";
+                return null;
+            }
+
+            start = remembered.UpTo(first);
+        }
+
+        var known = start.Merge(handovers, out problem);
         if (known is null || known.Find(epoch) is not null)
             return known;
         problem = $"the end of epoch {known.Latest.Epoch.Number} is missing";
@@ -58,4 +72,7 @@ internal static class ProofChecks
             ? known.History.WhyNotAttested(at.Epoch, at.Height, seen) ?? ""
             : $"{seen.Count} replicas signed; {epoch.Committee.OneHonest} are needed, so that one of them is honest";
     }
+
+    private static string Describe(Epoch epoch, IReadOnlyList<Handover> handovers) =>
+        $"it is from epoch {epoch.Number} and contains {handovers.Count} end-of-epoch certificates";
 }

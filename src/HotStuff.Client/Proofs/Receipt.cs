@@ -33,6 +33,12 @@ public sealed class Receipt
     /// <summary>Returns the file's content.</summary>
     public byte[] ToJson() => GenesisFile.ToBytes(ReceiptFile.Encode(Content));
 
+    /// <summary>
+    /// Returns the receipt for a verifier that knows an epoch, from its genesis file or its remembered epochs. It leaves out the
+    /// certificates of the epochs before, so its size does not grow with the age of the chain.
+    /// </summary>
+    public Receipt Since(Epoch known) => new(Content with { Handovers = [.. Content.Handovers.Where(one => one.End.Epoch >= known)] });
+
     /// <summary>Verifies all signatures, starting from the genesis file.</summary>
     /// <returns>The verified command and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenCommand? Verify(Genesis genesis, out string problem)

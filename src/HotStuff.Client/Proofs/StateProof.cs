@@ -31,6 +31,12 @@ public sealed class StateProof
     /// <summary>Returns the file's content.</summary>
     public byte[] ToJson() => StateProofFile.Encode(Content);
 
+    /// <summary>
+    /// Returns the proof for a verifier that knows an epoch, from its genesis file or its remembered epochs. It leaves out the
+    /// certificates of the epochs before, so its size does not grow with the age of the chain.
+    /// </summary>
+    public StateProof Since(Epoch known) => new(Content with { Handovers = [.. Content.Handovers.Where(one => one.End.Epoch >= known)] });
+
     /// <summary>Verifies the entries and all signatures, starting from the genesis file.</summary>
     /// <returns>The verified value and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenValue? Verify(Genesis genesis, out string problem)

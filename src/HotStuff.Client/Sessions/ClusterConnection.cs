@@ -26,7 +26,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         _options = options;
         var genesis = options.Genesis;
-        var trusted = EpochChain.TrustedBy(genesis);
+        Witnessed = new WitnessedEpochs(options);
+        var trusted = Witnessed.Chain;
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
         UnsignedClient = identity?.Client;
@@ -64,6 +65,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public Subscriptions Subscriptions { get; }
 
+    public WitnessedEpochs Witnessed { get; }
+
     public EpochChain Epochs => _epochTracker.Chain;
 
     public EpochChain EpochsUpTo(Epoch epoch) => _epochTracker.UpTo(epoch);
@@ -83,7 +86,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems);
+            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems, Witnessed.Advice(Links.Latest));
         }
 
         if (!Format.HasSignedCommands)
@@ -154,6 +157,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public void LinkUp(ReplicaLink link)
     {
+        if (Witnessed.Hear(link) is { } retry && !_enough.TrySetException(new LostHistoryException(retry)))
+            TellHistoryChanged(retry.KeptEpochs!.Latest.Epoch.Next);
         Commands.LinkUp(link);
         Queries.LinkUp(link);
         TryEnterLaterEpoch();
@@ -211,6 +216,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         await Addresses.DisposeAsync();
         await Links.DisposeAsync();
         Commands.Dispose();
+        await Witnessed.Saved;
     }
 
     private static EpochConfiguration? ReadGuide(ClientOptions options)
@@ -261,6 +267,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
+        Witnessed.Observe(Links.Latest, Epochs);
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
         if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch)
@@ -273,7 +280,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         if (_quorum.Task.IsCompleted || _epochTracker.IsComparing)
             return;
         var current = Links.Current;
-        var entered = current.Entered;
+        var entered = WitnessedEpochs.WitnessesOf(current, Epochs);
         if (entered >= current.Committee.OneHonest && _enough.TrySetResult())
             _epochTracker.NoteConnected();
         if (entered >= current.Committee.Quorum)
@@ -289,13 +296,15 @@ internal sealed class ClusterConnection : IAsyncDisposable
             if (epochs.Find(epoch) is not { Salvage: not null } salvaged)
                 continue;
             Commands.RenewSession();
-            _ = Runtime.Run(() =>
-            {
-                _options.HistoryChanged?.Invoke(salvaged.Epoch);
-                return Task.CompletedTask;
-            });
+            TellHistoryChanged(salvaged.Epoch);
         }
     }
+
+    private void TellHistoryChanged(Epoch next) => _ = Runtime.Run(() =>
+    {
+        _options.HistoryChanged?.Invoke(next);
+        return Task.CompletedTask;
+    });
 
     // Requires f+1 rejections for this reason, so that one is honest.
     private string? Refused(Refused.Types.Reason reason)

@@ -102,10 +102,11 @@ internal static class Failures
     public static HotStuffClientException WrongVersion(string told) =>
         new(ClientFailure.WrongVersion, $"the replicas speak another version of the client protocol: {told}");
 
-    public static HotStuffClientException NoQuorum(int connected, int needed, string problems) =>
+    public static HotStuffClientException NoQuorum(int connected, int needed, string problems, string? advice = null) =>
         new(
             ClientFailure.NoQuorumReachable,
-            connected < needed
+            (connected < needed
                 ? $"{connected} replicas are connected, {needed} are needed: {problems}"
-                : $"{connected} replicas are connected, but their current epoch was not verified in time");
+                : $"{connected} replicas are connected, but their current epoch was not verified in time")
+            + (advice is null ? "" : $"; {advice}"));
 }

@@ -259,9 +259,6 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
     /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
     public Height Start => start;
 
-    /// <summary>Number of connected replicas that claim this epoch.</summary>
-    public int Entered => all.Count(link => link.IsUp && link.ClaimedEpoch == Epoch);
-
     /// <summary>The link's committee position; negative if absent.</summary>
     public int PositionOf(ReplicaLink link) =>
         Committee.PositionOf(link.Replica) is var position and >= 0 && all[position] == link ? position : -1;

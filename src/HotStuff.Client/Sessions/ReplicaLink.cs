@@ -169,6 +169,7 @@ internal sealed class ReplicaLink(
                 hello.FollowsEpochs = true;
                 hello.TakesQueryReplies = true;
                 hello.MarksReceipts = true;
+                hello.KnownEpochs = (ulong)handler.Witnessed.Chain.Latest.Epoch.Number + 1;
                 sender.TrySend(FrameType.Hello, hello);
                 return await ReadAsync(connection, sender, handshaking.Token, cancellation);
             }

@@ -53,6 +53,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Warn = text => opened.System.Log.Warning("{0}", text),
             Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, next => drafts.Propose(next, actors.Consensus))
             {
+                History = () => epochs.Known.Chain,
                 Largest = () => epochs.Known.Largest,
                 Withdraw = encoded => drafts.Withdraw(encoded, actors.Consensus),
             },

@@ -18,11 +18,10 @@ internal sealed class ReplicaIdentity(Genesis genesis, IReplicaSigner signer, Ke
     /// <exception cref="ConfigurationProblemException">A file or a signer cannot be used, or another process has the key.</exception>
     public static async Task<ReplicaIdentity> LoadAsync(NodeSettings settings, Action<string> waiting, CancellationToken cancellation)
     {
-        var genesis = Genesis.Load(settings.GenesisFile);
+        var genesis = await NodeMemory.RecallAsync(settings, Genesis.Load(settings.GenesisFile), cancellation);
         var first = EpochConfiguration.Of(genesis);
         // Keys of a later epoch can be checked only after reading the store.
-        var mayBeLater = settings.NextEpochFile is not null || !genesis.Handovers.IsEmpty
-            || (Directory.Exists(settings.DataDirectory) && Directory.EnumerateFileSystemEntries(settings.DataDirectory).Any());
+        var mayBeLater = settings.NextEpochFile is not null || !genesis.Handovers.IsEmpty || NodeMemory.HasData(settings);
         if (settings.Signer.Address is { } address)
         {
             var token = settings.Signer.TokenFile is { } file ? TokenFile.Load(file, SignerToken.MinLength) : "";

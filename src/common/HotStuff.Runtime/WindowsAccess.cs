@@ -50,6 +50,26 @@ internal static class WindowsAccess
         directory.SetAccessControl(restricted);
     });
 
+    /// <summary>Whether the owner is this user, the system, the administrators, or the owner of <paramref name="trusted"/>.</summary>
+    public static bool HasTrustedOwner(string path, string trusted)
+    {
+        using var identity = WindowsIdentity.GetCurrent();
+        return OwnerOf(path) is { } owner && (owner == identity.User || owner.IsWellKnown(WellKnownSidType.LocalSystemSid)
+            || owner.IsWellKnown(WellKnownSidType.BuiltinAdministratorsSid) || owner == OwnerOf(trusted));
+    }
+
+    private static SecurityIdentifier? OwnerOf(string path)
+    {
+        try
+        {
+            return new FileSecurity(path, AccessControlSections.Owner).GetOwner(typeof(SecurityIdentifier)) as SecurityIdentifier;
+        }
+        catch (Exception problem) when (problem is NotSupportedException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
     private static bool AdmitsAllUsers(FileSystemAccessRule rule) => rule.AccessControlType == AccessControlType.Allow
         && Array.Exists(AllUsers, ((SecurityIdentifier)rule.IdentityReference).IsWellKnown);
 

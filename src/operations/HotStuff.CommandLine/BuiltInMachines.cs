@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -33,7 +34,7 @@ internal static class BuiltInMachines
 
     /// <inheritdoc cref="Choose(string, EpochConfiguration)"/>
     public static string? Choose(string? given, string genesisFile) =>
-        Choose(given, EpochChain.TrustedBy(Genesis.Load(genesisFile)).Latest);
+        Choose(given, EpochMemory.KnownTo(Genesis.Load(genesisFile)).Latest);
 
     /// <summary>Creates a node's machine. The node checks it against the chain and the data directory, as in any other host.</summary>
     public static IStateMachine Open(NodeSettings settings, Genesis genesis)

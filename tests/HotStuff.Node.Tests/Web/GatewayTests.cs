@@ -46,6 +46,7 @@ public sealed class GatewayTests
     [Theory]
     [InlineData("/kv/a?receipt=true", HttpStatusCode.NotImplemented)]
     [InlineData("/kv/a?read=proven", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("/kv/a?receipt=true&sinceEpoch=-1", HttpStatusCode.BadRequest)]
     [InlineData("/kv/a?receipt=yes", HttpStatusCode.BadRequest)]
     [InlineData("/kv/a?read=stale&receipt=true", HttpStatusCode.BadRequest)]
     public async Task Where_there_are_no_receipts_or_proofs_the_answer_says_so(string path, HttpStatusCode expected)

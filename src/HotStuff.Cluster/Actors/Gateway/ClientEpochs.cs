@@ -21,6 +21,9 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
     public Func<ProtocolLimits> Largest { get; init; } = () => current().Limits;
 
+    /// <summary>The epochs that a Welcome names.</summary>
+    public Func<EpochChain>? History { get; init; }
+
     /// <inheritdoc cref="EpochOperations.Withdraw"/>
     public Func<ReadOnlyMemory<byte>, string?> Withdraw { get; init; } = _ => "this replica keeps no drafts";
 

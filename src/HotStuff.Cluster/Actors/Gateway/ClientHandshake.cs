@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HotStuff.Client.Sessions;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -108,6 +109,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             TracesPerSecond = (uint)(options.Traces?.PerAddress ?? 0),
             KnowsAddresses = options.Addresses is not null,
         };
+        if (hello.KnownEpochs > 0 && options.Epochs?.History is { } history)
+            welcome.History.AddRange(HistoryMarks.Of(history(), committee.Epoch, WireValues.Epoch(hello.KnownEpochs - 1)));
         if (options.Signatures is { } signatures)
         {
             outbox.ClientNonce = hello.Nonce;

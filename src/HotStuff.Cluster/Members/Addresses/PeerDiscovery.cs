@@ -50,6 +50,21 @@ internal sealed class PeerDiscovery
         }
     }
 
+    /// <summary>The epochs up to one in which f+1 of its validators are running; null if there is none.</summary>
+    public static async Task<EpochChain?> AskWitnessedAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
+    {
+        try
+        {
+            var options = new ClientOptions { Genesis = genesis, Tls = settings.Tls };
+            var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookAheadBound, cancellation: cancellation);
+            return status.IsWitnessed ? status.Epochs!.UpTo(status.Configuration.Epoch) : null;
+        }
+        catch (HotStuffClientException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down, and retries contested ones.</summary>
     public Task RunAsync(Func<CancellationToken, Task<PeersSnapshot>> askPeers, CancellationToken cancellation)
     {

@@ -70,6 +70,9 @@ public sealed class Genesis
     /// <summary>Addresses that take precedence over those of every epoch. They are not part of the chain id.</summary>
     internal ReplicaMoves Moves { get; private set; } = ReplicaMoves.None;
 
+    /// <summary>The full path of the file, whose readers remember later epochs; null if they remember none.</summary>
+    internal string? Source { get; private set; }
+
     /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(
@@ -83,8 +86,18 @@ public sealed class Genesis
         new("genesis", new EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. commitments ?? []]));
 
     /// <summary>Reads a genesis file.</summary>
+    /// <remarks>
+    /// Clients and nodes that use the result remember later epochs in a second file. It is in the same folder, unless the environment
+    /// variable <c>HOTSTUFF_EPOCHS_DIRECTORY</c> names another one, or is <c>off</c>.
+    /// </remarks>
     /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
-    public static Genesis Load(string path) => GenesisFile.Decode(path, ConfigurationFile.Read(path, MaxBytesWithHandovers));
+    public static Genesis Load(string path)
+    {
+        var genesis = GenesisFile.Decode(path, ConfigurationFile.Read(path, MaxBytesWithHandovers));
+        var source = Path.GetFullPath(path);
+        genesis.Source = ConfigurationFile.IsPipe(path) || Path.GetDirectoryName(source) is "/dev" or "/dev/fd" ? null : source;
+        return genesis;
+    }
 
     /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
@@ -99,8 +112,16 @@ public sealed class Genesis
     /// <summary>The owners' names, from the latest epoch that the caller knows; by default epoch 0.</summary>
     internal OwnerNames NamesIn(EpochConfiguration? epoch = null) => EpochReview.NamesIn(epoch?.Terms ?? Terms, Founders);
 
-    /// <summary>A copy with other <see cref="Handovers"/>.</summary>
+    /// <summary>A copy whose readers start from exactly these <see cref="Handovers"/>, and remember none.</summary>
     internal Genesis Trusting(IEnumerable<Handover> handovers)
+    {
+        var copy = Remembering(handovers);
+        copy.Source = null;
+        return copy;
+    }
+
+    /// <summary>A copy with other <see cref="Handovers"/>, and the same <see cref="Source"/>.</summary>
+    internal Genesis Remembering(IEnumerable<Handover> handovers)
     {
         var copy = (Genesis)MemberwiseClone();
         copy.Handovers = [.. handovers];

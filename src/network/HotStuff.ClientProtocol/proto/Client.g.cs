@@ -24,114 +24,118 @@ namespace HotStuff.ClientProtocol {
     static ClientReflection() {
       byte[] descriptorData = global::System.Convert.FromBase64String(
           string.Concat(
-            "ChJwcm90by9jbGllbnQucHJvdG8SD2hvdHN0dWZmLmNsaWVudCKiAQoFSGVs",
+            "ChJwcm90by9jbGllbnQucHJvdG8SD2hvdHN0dWZmLmNsaWVudCK4AQoFSGVs",
             "bG8SGAoQcHJvdG9jb2xfdmVyc2lvbhgBIAEoDRIQCghjaGFpbl9pZBgCIAEo",
             "DBIRCgljbGllbnRfaWQYAyABKAwSDQoFbm9uY2UYBCABKAwSFgoOZm9sbG93",
             "c19lcG9jaHMYBSABKAgSGwoTdGFrZXNfcXVlcnlfcmVwbGllcxgGIAEoCBIW",
-            "Cg5tYXJrc19yZWNlaXB0cxgHIAEoCCI2CgtLZXlFeGNoYW5nZRISCgpjbGll",
-            "bnRfa2V5GAEgASgMEhMKC3JlcGxpY2Ffa2V5GAIgASgMIkgKC09wZW5TZXNz",
-            "aW9uEhEKCWNsaWVudF9pZBgBIAEoDBITCgtzZXNzaW9uX2tleRgCIAEoDBIR",
-            "CglzaWduYXR1cmUYAyABKAwiRwoGU2lnbmVkEgwKBHR5cGUYASABKA0SDwoH",
-            "bWVzc2FnZRgCIAEoDBIRCglzaWduYXR1cmUYAyABKAwSCwoDbWFjGAQgASgM",
-            "Is4CCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJCgFm",
-            "GAMgASgNEhkKEW1heF9jb21tYW5kX2J5dGVzGAQgASgNEg4KBndpbmRvdxgF",
-            "IAEoDRIcChRtYXhfc2VnbWVudF9jb21tYW5kcxgGIAEoDRIZChFtYXhfc2Vn",
-            "bWVudF9ieXRlcxgHIAEoDRIPCgd2ZXJzaW9uGAggASgJEg4KBmhlaWdodBgJ",
-            "IAEoBBINCgVub25jZRgKIAEoDBINCgVlcG9jaBgLIAEoBBIXCg9rbm93c19h",
-            "ZGRyZXNzZXMYDCABKAgSFQoNc2VydmVzX2xhdGVzdBgNIAEoCBIWCg5wdXNo",
-            "ZXNfY2hhbmdlcxgOIAEoCBIWCg5leGNoYW5nZXNfa2V5cxgPIAEoCBIZChF0",
-            "cmFjZXNfcGVyX3NlY29uZBgUIAEoDSKvAQoHUmVmdXNlZBIvCgZyZWFzb24Y",
-            "ASABKA4yHy5ob3RzdHVmZi5jbGllbnQuUmVmdXNlZC5SZWFzb24SDAoEdGV4",
-            "dBgCIAEoCSJlCgZSZWFzb24SCwoHVU5LTk9XThAAEg8KC1dST05HX0NIQUlO",
-            "EAESEQoNV1JPTkdfVkVSU0lPThACEhgKFFRPT19NQU5ZX0NPTk5FQ1RJT05T",
-            "EAMSEAoMVExTX1JFUVVJUkVEEAQiVwoGU3VibWl0Eg8KB3NlZ21lbnQYASAB",
-            "KAwSDQoFcmV0cnkYAiABKAgSFwoPdHJhY2VkX3NlcXVlbmNlGAogASgEEhQK",
-            "DHRyYWNlX3BhcmVudBgLIAEoDCK6AQoHUmVwbGllcxIPCgdyZXBsaWNhGAEg",
-            "ASgNEjAKCHNlZ21lbnRzGAIgAygLMh4uaG90c3R1ZmYuY2xpZW50LlNlZ21l",
-            "bnRSZXN1bHQSEQoJc2lnbmF0dXJlGAMgASgMEhoKDW5leHRfcHJvcG9zZXIY",
-            "BCABKA1IAIgBARINCgVlcG9jaBgFIAEoBBILCgNtYWMYBiABKAwSDwoHaXNf",
-            "dHJlZRgHIAEoCEIQCg5fbmV4dF9wcm9wb3NlciJpCg1TZWdtZW50UmVzdWx0",
-            "EhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNvdW50GAIgASgNEg8KB3Jl",
-            "c3VsdHMYAyABKAwSDgoGaGVpZ2h0GAQgASgEEhAKCGNvbW1hbmRzGAUgASgM",
-            "IsACCghSZWplY3RlZBIWCg5maXJzdF9zZXF1ZW5jZRgBIAEoBBINCgVjb3Vu",
-            "dBgCIAEoDRIwCgZyZWFzb24YAyABKA4yIC5ob3RzdHVmZi5jbGllbnQuUmVq",
-            "ZWN0ZWQuUmVhc29uEgwKBHRleHQYBCABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMY",
-            "BSABKA0SDgoGaGVpZ2h0GAYgASgEEhAKCGNvbW1hbmRzGAcgASgMEi4KBnJp",
-            "Z2h0cxgIIAEoCzIeLmhvdHN0dWZmLmNsaWVudC5MYWNraW5nUmlnaHRzImMK",
-            "BlJlYXNvbhILCgdVTktOT1dOEAASDQoJVE9PX0xBUkdFEAESDgoKT1ZFUkxP",
-            "QURFRBACEg8KC1dJTkRPV19GVUxMEAMSDwoLQkFEX1NFR01FTlQQBBILCgdF",
-            "WFBJUkVEEAUiPQoNTGFja2luZ1JpZ2h0cxINCgVlcG9jaBgBIAEoBBIOCgZk",
-            "ZW5pZWQYAiABKAgSDQoFZmluYWwYAyABKAgiagoMUXVlcnlSZXF1ZXN0EgoK",
-            "AmlkGAEgASgEEg0KBXF1ZXJ5GAIgASgMEhQKDGxlYXN0X2hlaWdodBgDIAEo",
-            "BBITCgtjaGVja3BvaW50cxgEIAEoDRIUCgxsYXRlc3Rfbm9uY2UYBSABKAwi",
-            "lwEKCUtleVByb29mcxIpCgZwcm9vZnMYASADKAsyGS5ob3RzdHVmZi5jbGll",
-            "bnQuS2V5UHJvb2YSLQoEbGFjaxgCIAEoDjIfLmhvdHN0dWZmLmNsaWVudC5L",
-            "ZXlQcm9vZnMuTGFjayIwCgRMYWNrEgsKB05PVEhJTkcQABIOCgpDSEVDS1BP",
-            "SU5UEAESCwoHRU5UUklFUxACIr0BCghLZXlQcm9vZhINCgVlcG9jaBgBIAEo",
-            "BBIOCgZoZWlnaHQYAiABKAQSDQoFYmxvY2sYAyABKAwSDQoFY291bnQYBCAB",
-            "KA0SLQoHZW50cmllcxgFIAMoCzIcLmhvdHN0dWZmLmNsaWVudC5Qcm92ZW5F",
-            "bnRyeRIRCglzaWduYXR1cmUYBiABKAwSMgoMc2lnbmVkX3ZhbHVlGAcgASgL",
-            "MhwuaG90c3R1ZmYuY2xpZW50LlNpZ25lZFZhbHVlIisKC1NpZ25lZFZhbHVl",
-            "EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlImgKC1Byb3ZlbkVudHJ5",
-            "EhAKCHBvc2l0aW9uGAEgASgNEgsKA2tleRgCIAEoDBISCgV2YWx1ZRgDIAEo",
-            "DEgAiAEBEg4KBmRpZ2VzdBgEIAEoDBIMCgRwYXRoGAUgAygMQggKBl92YWx1",
-            "ZSLVAQoKUXVlcnlSZXBseRIKCgJpZBgBIAEoBBIOCgZoZWlnaHQYAiABKAQS",
-            "DgoGcmVzdWx0GAMgASgMEhEKCXNpZ25hdHVyZRgEIAEoDBI0CgdvdXRjb21l",
-            "GAUgASgOMiMuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5UmVwbHkuT3V0Y29tZRIV",
-            "Cg1sYXRlc3RfZGlnZXN0GAYgASgMIjsKB091dGNvbWUSDAoIQU5TV0VSRUQQ",
-            "ABIKCgZCRUhJTkQQARIKCgZGQUlMRUQQAhIKCgZERU5JRUQQAyI8CgxRdWVy",
-            "eVJlcGxpZXMSLAoHcmVwbGllcxgBIAMoCzIbLmhvdHN0dWZmLmNsaWVudC5R",
-            "dWVyeVJlcGx5IjUKCVN1YnNjcmliZRIKCgJpZBgBIAEoBBINCgV0b3BpYxgC",
-            "IAEoDBINCgVhZnRlchgDIAEoBCI5CgRQdXNoEgoKAmlkGAEgASgEEiUKBHBh",
-            "Z2UYAiABKAsyFy5ob3RzdHVmZi5jbGllbnQuU2lnbmVkImgKClB1c2hlZFBh",
-            "Z2USDQoFZXBvY2gYASABKAQSDQoFdG9waWMYAiABKAwSDQoFYWZ0ZXIYAyAB",
-            "KAQSDgoGaGVpZ2h0GAQgASgEEgwKBHBhZ2UYBSABKAwSDwoHc2Vzc2lvbhgG",
-            "IAEoDCJsCg1TdGF0dXNSZXF1ZXN0EgoKAmlkGAEgASgEEhYKDmluY2x1ZGVf",
-            "ZGlnZXN0GAIgASgIEhgKEGluY2x1ZGVfZXZpZGVuY2UYAyABKAgSHQoVaW5j",
-            "bHVkZV9wZW5kaW5nX2Vwb2NoGAogASgIIvEHCgtTdGF0dXNSZXBseRIKCgJp",
-            "ZBgBIAEoBBIMCgR2aWV3GAIgASgEEg4KBmxlYWRlchgDIAEoDRIYChBjb21t",
-            "aXR0ZWRfaGVpZ2h0GAQgASgEEhcKD2V4ZWN1dGVkX2hlaWdodBgFIAEoBBIT",
-            "Cgtsb2NrZWRfdmlldxgGIAEoBBIUCgxoaWdoX3FjX3ZpZXcYByABKAQSFAoM",
-            "cGVlcnNfcHJvdmVuGAggASgNEhgKEHBlbmRpbmdfY29tbWFuZHMYCSABKAQS",
-            "EAoIdGltZW91dHMYCiABKAQSDgoGYmxvY2tzGAsgASgEEhkKEWNvbW1hbmRz",
-            "X2V4ZWN1dGVkGAwgASgEEhIKCmR1cGxpY2F0ZXMYDSABKAQSFAoMc3RhdGVf",
-            "ZGlnZXN0GA4gASgMEg8KB3ZlcnNpb24YDyABKAkSEQoJdXB0aW1lX21zGBAg",
-            "ASgEEhMKC2NwdV9zZWNvbmRzGBEgASgBEhEKCXJzc19ieXRlcxgSIAEoBBIT",
-            "CgtvcHNfbWVtYmVycxgTIAEoDRIZChFjaGVja3BvaW50X2hlaWdodBgUIAEo",
-            "BBIVCg1vbGRlc3RfaGVpZ2h0GBUgASgEEhYKDmJsb2Nrc19mZXRjaGVkGBYg",
-            "ASgEEhkKEXNuYXBzaG90c19mZXRjaGVkGBcgASgEEhYKDmV2aWRlbmNlX2Nv",
-            "dW50GBggASgNEhAKCGV2aWRlbmNlGBkgAygMEhMKC2RpdmVyZ2VkX2F0GB4g",
-            "ASgEEhgKEGNwdV91c2VyX3NlY29uZHMYKCABKAESFgoOcnNzX3BlYWtfYnl0",
-            "ZXMYKSABKAQSEwoLZ2NfcGF1c2VfdXMYKiABKAQSEAoIZ2NfY291bnQYKyAB",
-            "KAQSFwoPYWxsb2NhdGVkX2J5dGVzGCwgASgEEhcKD3BlZXJfYnl0ZXNfc2Vu",
-            "dBgtIAEoBBIbChNwZWVyX2J5dGVzX3JlY2VpdmVkGC4gASgEEhkKEWNsaWVu",
-            "dF9ieXRlc19zZW50GC8gASgEEh0KFWNsaWVudF9ieXRlc19yZWNlaXZlZBgw",
-            "IAEoBBIPCgdmbHVzaGVzGDEgASgEEhUKDXJ1bGVzX3ZlcnNpb24YNyABKA0S",
-            "FQoNcGVuZGluZ19lcG9jaBg4IAEoCRINCgVlcG9jaBg8IAEoBBIUCgxvbmx5",
-            "X2ZvbGxvd3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0",
-            "aWZpZWQYPyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcY",
-            "QSABKAgSEQoJY29uZGl0aW9uGEIgASgNEhQKDHNsb3dfbWVtYmVycxhDIAMo",
-            "DSIbCgpFcG9jaEJlZ2FuEg0KBWVwb2NoGAEgASgEIiEKEEhhbmRvdmVyc1Jl",
-            "cXVlc3QSDQoFc2luY2UYASABKAQiHAoJSGFuZG92ZXJzEg8KB2VuY29kZWQY",
-            "ASADKAwiPgoMUHJvcG9zZUVwb2NoEgoKAmlkGAEgASgEEg4KBmNoYW5nZRgC",
-            "IAEoDBISCgp3aXRoZHJhd2FsGAMgASgMIiwKDUVwb2NoUHJvcG9zZWQSCgoC",
-            "aWQYASABKAQSDwoHcHJvYmxlbRgCIAEoCSItCg5BZGRyZXNzTm90aWNlcxIK",
-            "CgJpZBgBIAEoBBIPCgdlbmNvZGVkGAIgAygMIu0BCg1CYWNrdXBSZXF1ZXN0",
-            "EjEKBGtpbmQYASABKA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVz",
-            "dC5LaW5kEg8KB3N1YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFy",
-            "Z3VtZW50GAQgASgMInYKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoMQVVUSEVO",
-            "VElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMSCQoFQ0hV",
-            "TksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRFRBAHIi8K",
-            "C0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEgAygMEhEKCWlzX2RlbmllZBgCIAEo",
-            "CEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJvdG9jb2xiBnByb3RvMw=="));
+            "Cg5tYXJrc19yZWNlaXB0cxgHIAEoCBIUCgxrbm93bl9lcG9jaHMYCCABKAQi",
+            "NgoLS2V5RXhjaGFuZ2USEgoKY2xpZW50X2tleRgBIAEoDBITCgtyZXBsaWNh",
+            "X2tleRgCIAEoDCJICgtPcGVuU2Vzc2lvbhIRCgljbGllbnRfaWQYASABKAwS",
+            "EwoLc2Vzc2lvbl9rZXkYAiABKAwSEQoJc2lnbmF0dXJlGAMgASgMIkcKBlNp",
+            "Z25lZBIMCgR0eXBlGAEgASgNEg8KB21lc3NhZ2UYAiABKAwSEQoJc2lnbmF0",
+            "dXJlGAMgASgMEgsKA21hYxgEIAEoDCL9AgoHV2VsY29tZRIPCgdyZXBsaWNh",
+            "GAEgASgNEgkKAW4YAiABKA0SCQoBZhgDIAEoDRIZChFtYXhfY29tbWFuZF9i",
+            "eXRlcxgEIAEoDRIOCgZ3aW5kb3cYBSABKA0SHAoUbWF4X3NlZ21lbnRfY29t",
+            "bWFuZHMYBiABKA0SGQoRbWF4X3NlZ21lbnRfYnl0ZXMYByABKA0SDwoHdmVy",
+            "c2lvbhgIIAEoCRIOCgZoZWlnaHQYCSABKAQSDQoFbm9uY2UYCiABKAwSDQoF",
+            "ZXBvY2gYCyABKAQSFwoPa25vd3NfYWRkcmVzc2VzGAwgASgIEhUKDXNlcnZl",
+            "c19sYXRlc3QYDSABKAgSFgoOcHVzaGVzX2NoYW5nZXMYDiABKAgSFgoOZXhj",
+            "aGFuZ2VzX2tleXMYDyABKAgSLQoHaGlzdG9yeRgQIAMoCzIcLmhvdHN0dWZm",
+            "LmNsaWVudC5IaXN0b3J5TWFyaxIZChF0cmFjZXNfcGVyX3NlY29uZBgUIAEo",
+            "DSIsCgtIaXN0b3J5TWFyaxINCgVlbmRlZBgBIAEoBBIOCgZkaWdlc3QYAiAB",
+            "KAwirwEKB1JlZnVzZWQSLwoGcmVhc29uGAEgASgOMh8uaG90c3R1ZmYuY2xp",
+            "ZW50LlJlZnVzZWQuUmVhc29uEgwKBHRleHQYAiABKAkiZQoGUmVhc29uEgsK",
+            "B1VOS05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdST05HX1ZFUlNJT04Q",
+            "AhIYChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRMU19SRVFVSVJFRBAE",
+            "IlcKBlN1Ym1pdBIPCgdzZWdtZW50GAEgASgMEg0KBXJldHJ5GAIgASgIEhcK",
+            "D3RyYWNlZF9zZXF1ZW5jZRgKIAEoBBIUCgx0cmFjZV9wYXJlbnQYCyABKAwi",
+            "ugEKB1JlcGxpZXMSDwoHcmVwbGljYRgBIAEoDRIwCghzZWdtZW50cxgCIAMo",
+            "CzIeLmhvdHN0dWZmLmNsaWVudC5TZWdtZW50UmVzdWx0EhEKCXNpZ25hdHVy",
+            "ZRgDIAEoDBIaCg1uZXh0X3Byb3Bvc2VyGAQgASgNSACIAQESDQoFZXBvY2gY",
+            "BSABKAQSCwoDbWFjGAYgASgMEg8KB2lzX3RyZWUYByABKAhCEAoOX25leHRf",
+            "cHJvcG9zZXIiaQoNU2VnbWVudFJlc3VsdBIWCg5maXJzdF9zZXF1ZW5jZRgB",
+            "IAEoBBINCgVjb3VudBgCIAEoDRIPCgdyZXN1bHRzGAMgASgMEg4KBmhlaWdo",
+            "dBgEIAEoBBIQCghjb21tYW5kcxgFIAEoDCLAAgoIUmVqZWN0ZWQSFgoOZmly",
+            "c3Rfc2VxdWVuY2UYASABKAQSDQoFY291bnQYAiABKA0SMAoGcmVhc29uGAMg",
+            "ASgOMiAuaG90c3R1ZmYuY2xpZW50LlJlamVjdGVkLlJlYXNvbhIMCgR0ZXh0",
+            "GAQgASgJEhYKDnJldHJ5X2FmdGVyX21zGAUgASgNEg4KBmhlaWdodBgGIAEo",
+            "BBIQCghjb21tYW5kcxgHIAEoDBIuCgZyaWdodHMYCCABKAsyHi5ob3RzdHVm",
+            "Zi5jbGllbnQuTGFja2luZ1JpZ2h0cyJjCgZSZWFzb24SCwoHVU5LTk9XThAA",
+            "Eg0KCVRPT19MQVJHRRABEg4KCk9WRVJMT0FERUQQAhIPCgtXSU5ET1dfRlVM",
+            "TBADEg8KC0JBRF9TRUdNRU5UEAQSCwoHRVhQSVJFRBAFIj0KDUxhY2tpbmdS",
+            "aWdodHMSDQoFZXBvY2gYASABKAQSDgoGZGVuaWVkGAIgASgIEg0KBWZpbmFs",
+            "GAMgASgIImoKDFF1ZXJ5UmVxdWVzdBIKCgJpZBgBIAEoBBINCgVxdWVyeRgC",
+            "IAEoDBIUCgxsZWFzdF9oZWlnaHQYAyABKAQSEwoLY2hlY2twb2ludHMYBCAB",
+            "KA0SFAoMbGF0ZXN0X25vbmNlGAUgASgMIpcBCglLZXlQcm9vZnMSKQoGcHJv",
+            "b2ZzGAEgAygLMhkuaG90c3R1ZmYuY2xpZW50LktleVByb29mEi0KBGxhY2sY",
+            "AiABKA4yHy5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2ZzLkxhY2siMAoETGFj",
+            "axILCgdOT1RISU5HEAASDgoKQ0hFQ0tQT0lOVBABEgsKB0VOVFJJRVMQAiK9",
+            "AQoIS2V5UHJvb2YSDQoFZXBvY2gYASABKAQSDgoGaGVpZ2h0GAIgASgEEg0K",
+            "BWJsb2NrGAMgASgMEg0KBWNvdW50GAQgASgNEi0KB2VudHJpZXMYBSADKAsy",
+            "HC5ob3RzdHVmZi5jbGllbnQuUHJvdmVuRW50cnkSEQoJc2lnbmF0dXJlGAYg",
+            "ASgMEjIKDHNpZ25lZF92YWx1ZRgHIAEoCzIcLmhvdHN0dWZmLmNsaWVudC5T",
+            "aWduZWRWYWx1ZSIrCgtTaWduZWRWYWx1ZRISCgV2YWx1ZRgBIAEoDEgAiAEB",
+            "QggKBl92YWx1ZSJoCgtQcm92ZW5FbnRyeRIQCghwb3NpdGlvbhgBIAEoDRIL",
+            "CgNrZXkYAiABKAwSEgoFdmFsdWUYAyABKAxIAIgBARIOCgZkaWdlc3QYBCAB",
+            "KAwSDAoEcGF0aBgFIAMoDEIICgZfdmFsdWUi1QEKClF1ZXJ5UmVwbHkSCgoC",
+            "aWQYASABKAQSDgoGaGVpZ2h0GAIgASgEEg4KBnJlc3VsdBgDIAEoDBIRCglz",
+            "aWduYXR1cmUYBCABKAwSNAoHb3V0Y29tZRgFIAEoDjIjLmhvdHN0dWZmLmNs",
+            "aWVudC5RdWVyeVJlcGx5Lk91dGNvbWUSFQoNbGF0ZXN0X2RpZ2VzdBgGIAEo",
+            "DCI7CgdPdXRjb21lEgwKCEFOU1dFUkVEEAASCgoGQkVISU5EEAESCgoGRkFJ",
+            "TEVEEAISCgoGREVOSUVEEAMiPAoMUXVlcnlSZXBsaWVzEiwKB3JlcGxpZXMY",
+            "ASADKAsyGy5ob3RzdHVmZi5jbGllbnQuUXVlcnlSZXBseSI1CglTdWJzY3Jp",
+            "YmUSCgoCaWQYASABKAQSDQoFdG9waWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQi",
+            "OQoEUHVzaBIKCgJpZBgBIAEoBBIlCgRwYWdlGAIgASgLMhcuaG90c3R1ZmYu",
+            "Y2xpZW50LlNpZ25lZCJoCgpQdXNoZWRQYWdlEg0KBWVwb2NoGAEgASgEEg0K",
+            "BXRvcGljGAIgASgMEg0KBWFmdGVyGAMgASgEEg4KBmhlaWdodBgEIAEoBBIM",
+            "CgRwYWdlGAUgASgMEg8KB3Nlc3Npb24YBiABKAwibAoNU3RhdHVzUmVxdWVz",
+            "dBIKCgJpZBgBIAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNs",
+            "dWRlX2V2aWRlbmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgK",
+            "IAEoCCLxBwoLU3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEo",
+            "BBIOCgZsZWFkZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIX",
+            "Cg9leGVjdXRlZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQS",
+            "FAoMaGlnaF9xY192aWV3GAcgASgEEhQKDHBlZXJzX3Byb3ZlbhgIIAEoDRIY",
+            "ChBwZW5kaW5nX2NvbW1hbmRzGAkgASgEEhAKCHRpbWVvdXRzGAogASgEEg4K",
+            "BmJsb2NrcxgLIAEoBBIZChFjb21tYW5kc19leGVjdXRlZBgMIAEoBBISCgpk",
+            "dXBsaWNhdGVzGA0gASgEEhQKDHN0YXRlX2RpZ2VzdBgOIAEoDBIPCgd2ZXJz",
+            "aW9uGA8gASgJEhEKCXVwdGltZV9tcxgQIAEoBBITCgtjcHVfc2Vjb25kcxgR",
+            "IAEoARIRCglyc3NfYnl0ZXMYEiABKAQSEwoLb3BzX21lbWJlcnMYEyABKA0S",
+            "GQoRY2hlY2twb2ludF9oZWlnaHQYFCABKAQSFQoNb2xkZXN0X2hlaWdodBgV",
+            "IAEoBBIWCg5ibG9ja3NfZmV0Y2hlZBgWIAEoBBIZChFzbmFwc2hvdHNfZmV0",
+            "Y2hlZBgXIAEoBBIWCg5ldmlkZW5jZV9jb3VudBgYIAEoDRIQCghldmlkZW5j",
+            "ZRgZIAMoDBITCgtkaXZlcmdlZF9hdBgeIAEoBBIYChBjcHVfdXNlcl9zZWNv",
+            "bmRzGCggASgBEhYKDnJzc19wZWFrX2J5dGVzGCkgASgEEhMKC2djX3BhdXNl",
+            "X3VzGCogASgEEhAKCGdjX2NvdW50GCsgASgEEhcKD2FsbG9jYXRlZF9ieXRl",
+            "cxgsIAEoBBIXCg9wZWVyX2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRl",
+            "c19yZWNlaXZlZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBId",
+            "ChVjbGllbnRfYnl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEo",
+            "BBIVCg1ydWxlc192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCAB",
+            "KAkSDQoFZXBvY2gYPCABKAQSFAoMb25seV9mb2xsb3dzGD0gASgIEg0KBWZs",
+            "b29yGD4gASgEEhkKEWhpZ2hlc3RfY2VydGlmaWVkGD8gASgMEhMKC3JlbWVt",
+            "YmVyaW5nGEAgASgIEhAKCHN0b3BwaW5nGEEgASgIEhEKCWNvbmRpdGlvbhhC",
+            "IAEoDRIUCgxzbG93X21lbWJlcnMYQyADKA0iGwoKRXBvY2hCZWdhbhINCgVl",
+            "cG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgE",
+            "IhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bvc2VFcG9j",
+            "aBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRyYXdhbBgD",
+            "IAEoDCIsCg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3Byb2JsZW0Y",
+            "AiABKAkiLQoOQWRkcmVzc05vdGljZXMSCgoCaWQYASABKAQSDwoHZW5jb2Rl",
+            "ZBgCIAMoDCLtAQoNQmFja3VwUmVxdWVzdBIxCgRraW5kGAEgASgOMiMuaG90",
+            "c3R1ZmYuY2xpZW50LkJhY2t1cFJlcXVlc3QuS2luZBIPCgdzdWJqZWN0GAIg",
+            "ASgMEg4KBm51bWJlchgDIAEoBBIQCghhcmd1bWVudBgEIAEoDCJ2CgRLaW5k",
+            "Eg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNLUE9J",
+            "TlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIKCgZC",
+            "TE9DS1MQBhINCglDT01QTEVURUQQByIvCgtCYWNrdXBSZXBseRINCgVwYXJ0",
+            "cxgBIAMoDBIRCglpc19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVu",
+            "dFByb3RvY29sYgZwcm90bzM="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Hello), global::HotStuff.ClientProtocol.Hello.Parser, new[]{ "ProtocolVersion", "ChainId", "ClientId", "Nonce", "FollowsEpochs", "TakesQueryReplies", "MarksReceipts" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Hello), global::HotStuff.ClientProtocol.Hello.Parser, new[]{ "ProtocolVersion", "ChainId", "ClientId", "Nonce", "FollowsEpochs", "TakesQueryReplies", "MarksReceipts", "KnownEpochs" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.KeyExchange), global::HotStuff.ClientProtocol.KeyExchange.Parser, new[]{ "ClientKey", "ReplicaKey" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.OpenSession), global::HotStuff.ClientProtocol.OpenSession.Parser, new[]{ "ClientId", "SessionKey", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Signed), global::HotStuff.ClientProtocol.Signed.Parser, new[]{ "Type", "Message", "Signature", "Mac" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "TracesPerSecond" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "TracesPerSecond" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Segment", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Replies), global::HotStuff.ClientProtocol.Replies.Parser, new[]{ "Replica", "Segments", "Signature", "NextProposer", "Epoch", "Mac", "IsTree" }, new[]{ "NextProposer" }, null, null, null),
@@ -209,6 +213,7 @@ namespace HotStuff.ClientProtocol {
       followsEpochs_ = other.followsEpochs_;
       takesQueryReplies_ = other.takesQueryReplies_;
       marksReceipts_ = other.marksReceipts_;
+      knownEpochs_ = other.knownEpochs_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -320,6 +325,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "known_epochs" field.</summary>
+    public const int KnownEpochsFieldNumber = 8;
+    private ulong knownEpochs_;
+    /// <summary>
+    /// the number of epochs that the client knows, including epoch 0; 0 if it does not read Welcome.history
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong KnownEpochs {
+      get { return knownEpochs_; }
+      set {
+        knownEpochs_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -342,6 +362,7 @@ namespace HotStuff.ClientProtocol {
       if (FollowsEpochs != other.FollowsEpochs) return false;
       if (TakesQueryReplies != other.TakesQueryReplies) return false;
       if (MarksReceipts != other.MarksReceipts) return false;
+      if (KnownEpochs != other.KnownEpochs) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -356,6 +377,7 @@ namespace HotStuff.ClientProtocol {
       if (FollowsEpochs != false) hash ^= FollowsEpochs.GetHashCode();
       if (TakesQueryReplies != false) hash ^= TakesQueryReplies.GetHashCode();
       if (MarksReceipts != false) hash ^= MarksReceipts.GetHashCode();
+      if (KnownEpochs != 0UL) hash ^= KnownEpochs.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -402,6 +424,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(56);
         output.WriteBool(MarksReceipts);
       }
+      if (KnownEpochs != 0UL) {
+        output.WriteRawTag(64);
+        output.WriteUInt64(KnownEpochs);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -440,6 +466,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(56);
         output.WriteBool(MarksReceipts);
       }
+      if (KnownEpochs != 0UL) {
+        output.WriteRawTag(64);
+        output.WriteUInt64(KnownEpochs);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -470,6 +500,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (MarksReceipts != false) {
         size += 1 + 1;
+      }
+      if (KnownEpochs != 0UL) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt64Size(KnownEpochs);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -503,6 +536,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.MarksReceipts != false) {
         MarksReceipts = other.MarksReceipts;
+      }
+      if (other.KnownEpochs != 0UL) {
+        KnownEpochs = other.KnownEpochs;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -551,6 +587,10 @@ namespace HotStuff.ClientProtocol {
             MarksReceipts = input.ReadBool();
             break;
           }
+          case 64: {
+            KnownEpochs = input.ReadUInt64();
+            break;
+          }
         }
       }
     #endif
@@ -596,6 +636,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 56: {
             MarksReceipts = input.ReadBool();
+            break;
+          }
+          case 64: {
+            KnownEpochs = input.ReadUInt64();
             break;
           }
         }
@@ -1507,6 +1551,7 @@ namespace HotStuff.ClientProtocol {
       servesLatest_ = other.servesLatest_;
       pushesChanges_ = other.pushesChanges_;
       exchangesKeys_ = other.exchangesKeys_;
+      history_ = other.history_.Clone();
       tracesPerSecond_ = other.tracesPerSecond_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
@@ -1721,6 +1766,20 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "history" field.</summary>
+    public const int HistoryFieldNumber = 16;
+    private static readonly pb::FieldCodec<global::HotStuff.ClientProtocol.HistoryMark> _repeated_history_codec
+        = pb::FieldCodec.ForMessage(130, global::HotStuff.ClientProtocol.HistoryMark.Parser);
+    private readonly pbc::RepeatedField<global::HotStuff.ClientProtocol.HistoryMark> history_ = new pbc::RepeatedField<global::HotStuff.ClientProtocol.HistoryMark>();
+    /// <summary>
+    /// the replica's last end of an epoch, and its last ends below Hello.known_epochs
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pbc::RepeatedField<global::HotStuff.ClientProtocol.HistoryMark> History {
+      get { return history_; }
+    }
+
     /// <summary>Field number for the "traces_per_second" field.</summary>
     public const int TracesPerSecondFieldNumber = 20;
     private uint tracesPerSecond_;
@@ -1766,6 +1825,7 @@ namespace HotStuff.ClientProtocol {
       if (ServesLatest != other.ServesLatest) return false;
       if (PushesChanges != other.PushesChanges) return false;
       if (ExchangesKeys != other.ExchangesKeys) return false;
+      if(!history_.Equals(other.history_)) return false;
       if (TracesPerSecond != other.TracesPerSecond) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
@@ -1789,6 +1849,7 @@ namespace HotStuff.ClientProtocol {
       if (ServesLatest != false) hash ^= ServesLatest.GetHashCode();
       if (PushesChanges != false) hash ^= PushesChanges.GetHashCode();
       if (ExchangesKeys != false) hash ^= ExchangesKeys.GetHashCode();
+      hash ^= history_.GetHashCode();
       if (TracesPerSecond != 0) hash ^= TracesPerSecond.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
@@ -1868,6 +1929,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(120);
         output.WriteBool(ExchangesKeys);
       }
+      history_.WriteTo(output, _repeated_history_codec);
       if (TracesPerSecond != 0) {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
@@ -1942,6 +2004,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(120);
         output.WriteBool(ExchangesKeys);
       }
+      history_.WriteTo(ref output, _repeated_history_codec);
       if (TracesPerSecond != 0) {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
@@ -2001,6 +2064,7 @@ namespace HotStuff.ClientProtocol {
       if (ExchangesKeys != false) {
         size += 1 + 1;
       }
+      size += history_.CalculateSize(_repeated_history_codec);
       if (TracesPerSecond != 0) {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(TracesPerSecond);
       }
@@ -2061,6 +2125,7 @@ namespace HotStuff.ClientProtocol {
       if (other.ExchangesKeys != false) {
         ExchangesKeys = other.ExchangesKeys;
       }
+      history_.Add(other.history_);
       if (other.TracesPerSecond != 0) {
         TracesPerSecond = other.TracesPerSecond;
       }
@@ -2141,6 +2206,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 120: {
             ExchangesKeys = input.ReadBool();
+            break;
+          }
+          case 130: {
+            history_.AddEntriesFrom(input, _repeated_history_codec);
             break;
           }
           case 160: {
@@ -2226,8 +2295,253 @@ namespace HotStuff.ClientProtocol {
             ExchangesKeys = input.ReadBool();
             break;
           }
+          case 130: {
+            history_.AddEntriesFrom(ref input, _repeated_history_codec);
+            break;
+          }
           case 160: {
             TracesPerSecond = input.ReadUInt32();
+            break;
+          }
+        }
+      }
+    }
+    #endif
+
+  }
+
+  /// <summary>
+  /// How an epoch has ended in a replica's history.
+  /// </summary>
+  [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
+  internal sealed partial class HistoryMark : pb::IMessage<HistoryMark>
+  #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      , pb::IBufferMessage
+  #endif
+  {
+    private static readonly pb::MessageParser<HistoryMark> _parser = new pb::MessageParser<HistoryMark>(() => new HistoryMark());
+    private pb::UnknownFieldSet _unknownFields;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pb::MessageParser<HistoryMark> Parser { get { return _parser; } }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pbr::MessageDescriptor Descriptor {
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[5]; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    pbr::MessageDescriptor pb::IMessage.Descriptor {
+      get { return Descriptor; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public HistoryMark() {
+      OnConstruction();
+    }
+
+    partial void OnConstruction();
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public HistoryMark(HistoryMark other) : this() {
+      ended_ = other.ended_;
+      digest_ = other.digest_;
+      _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public HistoryMark Clone() {
+      return new HistoryMark(this);
+    }
+
+    /// <summary>Field number for the "ended" field.</summary>
+    public const int EndedFieldNumber = 1;
+    private ulong ended_;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong Ended {
+      get { return ended_; }
+      set {
+        ended_ = value;
+      }
+    }
+
+    /// <summary>Field number for the "digest" field.</summary>
+    public const int DigestFieldNumber = 2;
+    private pb::ByteString digest_ = pb::ByteString.Empty;
+    /// <summary>
+    /// SHA-256 of SignedBytes.End with the chain id
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString Digest {
+      get { return digest_; }
+      set {
+        digest_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override bool Equals(object other) {
+      return Equals(other as HistoryMark);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool Equals(HistoryMark other) {
+      if (ReferenceEquals(other, null)) {
+        return false;
+      }
+      if (ReferenceEquals(other, this)) {
+        return true;
+      }
+      if (Ended != other.Ended) return false;
+      if (Digest != other.Digest) return false;
+      return Equals(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override int GetHashCode() {
+      int hash = 1;
+      if (Ended != 0UL) hash ^= Ended.GetHashCode();
+      if (Digest.Length != 0) hash ^= Digest.GetHashCode();
+      if (_unknownFields != null) {
+        hash ^= _unknownFields.GetHashCode();
+      }
+      return hash;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override string ToString() {
+      return pb::JsonFormatter.ToDiagnosticString(this);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void WriteTo(pb::CodedOutputStream output) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      output.WriteRawMessage(this);
+    #else
+      if (Ended != 0UL) {
+        output.WriteRawTag(8);
+        output.WriteUInt64(Ended);
+      }
+      if (Digest.Length != 0) {
+        output.WriteRawTag(18);
+        output.WriteBytes(Digest);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(output);
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalWriteTo(ref pb::WriteContext output) {
+      if (Ended != 0UL) {
+        output.WriteRawTag(8);
+        output.WriteUInt64(Ended);
+      }
+      if (Digest.Length != 0) {
+        output.WriteRawTag(18);
+        output.WriteBytes(Digest);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(ref output);
+      }
+    }
+    #endif
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public int CalculateSize() {
+      int size = 0;
+      if (Ended != 0UL) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt64Size(Ended);
+      }
+      if (Digest.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Digest);
+      }
+      if (_unknownFields != null) {
+        size += _unknownFields.CalculateSize();
+      }
+      return size;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(HistoryMark other) {
+      if (other == null) {
+        return;
+      }
+      if (other.Ended != 0UL) {
+        Ended = other.Ended;
+      }
+      if (other.Digest.Length != 0) {
+        Digest = other.Digest;
+      }
+      _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(pb::CodedInputStream input) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      input.ReadRawMessage(this);
+    #else
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, input);
+            break;
+          case 8: {
+            Ended = input.ReadUInt64();
+            break;
+          }
+          case 18: {
+            Digest = input.ReadBytes();
+            break;
+          }
+        }
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalMergeFrom(ref pb::ParseContext input) {
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, ref input);
+            break;
+          case 8: {
+            Ended = input.ReadUInt64();
+            break;
+          }
+          case 18: {
+            Digest = input.ReadBytes();
             break;
           }
         }
@@ -2255,7 +2569,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[5]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[6]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -2509,7 +2823,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[6]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[7]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -2833,7 +3147,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[7]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[8]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -3270,7 +3584,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[8]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[9]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -3628,7 +3942,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[9]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4123,7 +4437,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4407,7 +4721,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4765,7 +5079,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5016,7 +5330,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5446,7 +5760,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5658,7 +5972,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6016,7 +6330,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6435,7 +6749,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6625,7 +6939,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6906,7 +7220,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7153,7 +7467,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7548,7 +7862,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7857,7 +8171,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -9752,7 +10066,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -9953,7 +10267,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10157,7 +10471,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10350,7 +10664,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10631,7 +10945,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10872,7 +11186,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11102,7 +11416,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11457,7 +11771,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11674,4 +11988,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 773a1f7bc42f55ad4cac777598b0ce3785819dd5b059ebf25f335632c00836c7 src/network/HotStuff.ClientProtocol/proto/client.proto
+// 14b81c56e6e75de901b10499bbb5867be7b9f637d2890e8ca4c364da9b1e7444 src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -27,7 +27,7 @@ internal sealed partial class KvCommand
 
         protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
         {
-            if (Array.Find([_parent._json, _parent._receipt], arguments.IsGiven) is { } other)
+            if (Array.Find<Option>([_parent._json, _parent._receipt, _parent._since], arguments.IsGiven) is { } other)
                 throw ProblemException.Usage($"{other.Name} cannot be used with watch, because it needs a single result");
             var after = arguments.GetValue(_after) is not { } text ? (WatchPosition?)null
                 : WatchPosition.TryParse(text)

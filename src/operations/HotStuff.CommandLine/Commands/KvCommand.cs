@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
@@ -20,6 +21,8 @@ internal sealed partial class KvCommand : HostCommand
         "--receipt", "Writes a signed receipt to a file, which anyone can check with hotstuff verify", "FILE");
     private readonly Option<string?> _proof = NewOption.OptionalText(
         "--proof", "Reads the value as of the replicas' latest common checkpoint, and writes a proof of it to a file", "FILE");
+    private readonly Option<int?> _since = NewOption.OptionalInteger(
+        "--since-epoch", "Shortens a receipt or proof for a verifier that knows this epoch", 0, int.MaxValue);
     private readonly Option<double?> _wait = NewOption.OptionalSeconds(
         "--wait",
         "With --proof: waits this long for a checkpoint that includes all earlier writes, and sends reads to keep the chain advancing",
@@ -34,7 +37,7 @@ internal sealed partial class KvCommand : HostCommand
             + "@FILE reads arguments from a file, @@TEXT is the literal @TEXT, and -- ends the options.")
     {
         _replicas.AddTo(this);
-        Add([.. _credentials.All, _json, _receipt, _hex]);
+        Add([.. _credentials.All, _json, _receipt, _since, _hex]);
         foreach (var option in Options)
             option.Recursive = true;
 
@@ -146,6 +149,8 @@ internal sealed partial class KvCommand : HostCommand
                 CommonOptions.RequireWritable(arguments, _parent._proof);
             else if (Options.Contains(_parent._wait) && arguments.IsGiven(_parent._wait))
                 throw ProblemException.Usage("--wait can only be used with --proof");
+            if (arguments.IsGiven(_parent._since) && (ProofFile(arguments) ?? arguments.GetValue(_parent._receipt)) is null)
+                throw ProblemException.Usage("--since-epoch can only be used with --receipt or --proof");
             var command = _command(arguments);
             var options = _parent._credentials.Read(_parent._replicas, arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
@@ -178,11 +183,12 @@ internal sealed partial class KvCommand : HostCommand
         private async Task<ReadOnlyMemory<byte>> AskAsync(
             HotStuffClient client, byte[] command, ParseResult arguments, CancellationToken cancellation)
         {
+            var since = new Epoch(arguments.GetValue(_parent._since) ?? 0);
             try
             {
                 return ProofFile(arguments) is { } proof
-                    ? await ReadCheckpointAsync(client, command, proof, arguments.GetValue(_parent._wait), cancellation)
-                    : arguments.GetValue(_parent._receipt) is { } receipt ? await ProveAsync(client, command, receipt, cancellation)
+                    ? await ReadCheckpointAsync(client, command, proof, since, arguments.GetValue(_parent._wait), cancellation)
+                    : arguments.GetValue(_parent._receipt) is { } receipt ? await ProveAsync(client, command, receipt, since, cancellation)
                     : !_reads ? await WriteAsync(client, command, cancellation)
                     : IsStale(arguments) ? (await client.QueryAsync(command, cancellation)).Result
                     : (await client.ReadAsync(command, cancellation)).Result;
@@ -199,12 +205,12 @@ internal sealed partial class KvCommand : HostCommand
 
         /// <summary>Saves the proof and encodes the value as the result of a get.</summary>
         private static async Task<ReadOnlyMemory<byte>> ReadCheckpointAsync(
-            HotStuffClient client, byte[] get, string file, double? wait, CancellationToken cancellation)
+            HotStuffClient client, byte[] get, string file, Epoch since, double? wait, CancellationToken cancellation)
         {
             var proven = wait is { } seconds
                 ? await Checkpoints.ReadNextAsync(client, get, TimeSpan.FromSeconds(seconds), cancellation)
                 : await Checkpoints.ReadLastAsync(client, get, cancellation);
-            proven.Proof.Save(file);
+            proven.Proof.Since(since).Save(file);
             Console.Error.WriteLine($"hotstuff: as it was at height {proven.Height.Number}");
             return proven.Value is { } value
                 ? (byte[])[(byte)KeyValueStatus.Value, .. value.Span]
@@ -212,10 +218,10 @@ internal sealed partial class KvCommand : HostCommand
         }
 
         private static async Task<ReadOnlyMemory<byte>> ProveAsync(
-            HotStuffClient client, byte[] command, string file, CancellationToken cancellation)
+            HotStuffClient client, byte[] command, string file, Epoch since, CancellationToken cancellation)
         {
             var proven = await client.SubmitWithReceiptAsync(command, cancellation);
-            proven.Receipt.Save(file);
+            proven.Receipt.Since(since).Save(file);
             return proven.Result;
         }
 

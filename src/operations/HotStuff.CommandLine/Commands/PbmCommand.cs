@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Operator;
@@ -175,13 +176,13 @@ internal sealed class PbmCommand : HostCommand
     }
 
     private static bool Knows(ClusterDirectory folder, string host, int port) => OwnNodeIn(folder) == (host, port)
-        || (folder.HasCluster && folder.LoadGenesis() is var genesis && EpochChain.TrustedBy(genesis).Latest.Terms.Nodes
+        || (folder.HasCluster && folder.LoadGenesis() is var genesis && EpochMemory.KnownTo(genesis).Latest.Terms.Nodes
             .Select(node => genesis.Moves.Apply(node).Address).Any(address => address.Host == host && address.Ports.Command == port));
 
     private (Validator Validator, ChainId Chain) FindReplica(ClusterDirectory directory, ReplicaId replica)
     {
         var genesis = directory.LoadGenesis();
-        var latest = EpochChain.TrustedBy(genesis).Latest;
+        var latest = EpochMemory.KnownTo(genesis).Latest;
         var epoch = latest.FindNode(replica) is null ? EpochConfiguration.Of(genesis) : latest;
         if (epoch.Find(replica) is null && File.Exists(directory.EpochFile(replica)))
             epoch = NextEpoch.Load(directory.EpochFile(replica)).Configuration;

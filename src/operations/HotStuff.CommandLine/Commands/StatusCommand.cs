@@ -36,7 +36,9 @@ internal sealed class StatusCommand : HostCommand
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         Terminal.Lines(health.Lines());
         Terminal.Output.Write(StatusTable.Of(chain.Located, chain.Replicas, health.Names, chain.Observers));
-        return health.Failure() is { } failure ? throw new ProblemException(failure) : ExitCode.Ok;
+        return health.Failure() is { } failure
+            ? throw new ProblemException(chain.Advice is null ? failure : $"{failure}; {chain.Advice}")
+            : ExitCode.Ok;
     }
 
     private static async Task<ChainHealth> AskAsync(ClientOptions options, CancellationToken cancellationToken)

@@ -168,7 +168,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     private async Task<ChainStatus> AskStatusAsync(CancellationToken cancellation)
     {
         // Later requests must not lead to another history than the first.
-        var known = Epochs.End is null ? options : options with { Genesis = options.Genesis.Trusting(Epochs.Since(Epoch.Genesis)) };
+        var known = _status is null ? options : options with { Genesis = options.Genesis.Trusting(Epochs.Since(Epoch.Genesis)) };
         var status = await HotStuffClient.AskStatusAsync(known, includeDigest: false, AnswerBound, cancellation: cancellation);
         if (!IsSourceAlone && status.Replicas.All(replica => replica is null))
         {

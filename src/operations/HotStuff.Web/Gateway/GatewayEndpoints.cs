@@ -4,6 +4,7 @@ using System.Text;
 using System.Web;
 using HotStuff.Client;
 using HotStuff.Cluster;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using Microsoft.AspNetCore.Builder;
@@ -22,7 +23,8 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 {
     private const string Bytes = "application/octet-stream";
     private const string Json = "application/json";
-    private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result.";
+    private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result."
+        + " sinceEpoch=N shortens a receipt or proof for a verifier that knows epoch N.";
 
     // Kestrel's limit includes the framing of chunks. A chunk of one byte has a digit and two line ends.
     private const long MaxChunkedBytesPerByte = 6;
@@ -77,7 +79,11 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         .ProducesProblem(StatusCodes.Status504GatewayTimeout);
 
     private Task<IResult> GetAsync(
-        HttpContext context, string? key, string read = "linearizable", string? receipt = null) => AnswerAsync(async () =>
+        HttpContext context,
+        string? key,
+        string read = "linearizable",
+        string? receipt = null,
+        string? sinceEpoch = null) => AnswerAsync(sinceEpoch, async since =>
     {
         if (Key(context) is not { } bytes)
             return BadKey(key);
@@ -85,7 +91,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         if (receipt is not null)
         {
             return read == "linearizable"
-                ? await ProveAsync(context, command, receipt)
+                ? await ProveAsync(context, command, receipt, since)
                 : Problems.Of(StatusCodes.Status400BadRequest, "receipts require read=linearizable");
         }
 
@@ -103,20 +109,21 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
                 return OfStore(answer.Result);
             case "proven":
                 var proven = await client.ReadWithProofAsync(bytes, context.RequestAborted);
-                return TypedResults.Bytes(proven.Proof.ToJson(), Json);
+                return TypedResults.Bytes(proven.Proof.Since(since).ToJson(), Json);
             default:
                 return Problems.Of(StatusCodes.Status400BadRequest, $"read is '{read}'; allowed: linearizable, stale, proven");
         }
     });
 
-    private Task<IResult> PutAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(async () =>
+    private Task<IResult> PutAsync(
+        HttpContext context, string? key, string? receipt = null, string? sinceEpoch = null) => AnswerAsync(sinceEpoch, async since =>
     {
         if (Key(context) is not { } bytes)
             return BadKey(key);
         if (await BodyAsync(context) is not { } value || KeyValueCommand.Put(bytes, value) is var command && command.Length > MaxBytes)
             return TooLarge();
         if (receipt is not null)
-            return await ProveAsync(context, command, receipt);
+            return await ProveAsync(context, command, receipt, since);
 
         var put = await KeyValuePut.RunAsync(client, bytes, value, MaxBytes, context.RequestAborted);
         var result = Confirmed(context, put.Result);
@@ -130,18 +137,20 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         return put.HadValue ? TypedResults.NoContent() : TypedResults.StatusCode(StatusCodes.Status201Created);
     });
 
-    private Task<IResult> DeleteAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(async () =>
+    private Task<IResult> DeleteAsync(
+        HttpContext context, string? key, string? receipt = null, string? sinceEpoch = null) => AnswerAsync(sinceEpoch, async since =>
         Key(context) is not { } bytes ? BadKey(key)
-        : receipt is not null ? await ProveAsync(context, KeyValueCommand.Delete(bytes), receipt)
+        : receipt is not null ? await ProveAsync(context, KeyValueCommand.Delete(bytes), receipt, since)
         : OfStore(await SubmitAsync(context, KeyValueCommand.Delete(bytes))));
 
-    private Task<IResult> PostAsync(HttpContext context, string? receipt = null) => AnswerAsync(async () =>
+    private Task<IResult> PostAsync(
+        HttpContext context, string? receipt = null, string? sinceEpoch = null) => AnswerAsync(sinceEpoch, async since =>
         await BodyAsync(context) is not { } command ? TooLarge()
-        : receipt is not null ? await ProveAsync(context, command, receipt)
+        : receipt is not null ? await ProveAsync(context, command, receipt, since)
         : TypedResults.Bytes(await SubmitAsync(context, command), Bytes));
 
-    private async Task<IResult> ProveAsync(HttpContext context, byte[] command, string wanted) => wanted == "true"
-        ? TypedResults.Bytes((await client.SubmitWithReceiptAsync(command, context.RequestAborted)).Receipt.ToJson(), Json)
+    private async Task<IResult> ProveAsync(HttpContext context, byte[] command, string wanted, Epoch since) => wanted == "true"
+        ? TypedResults.Bytes((await client.SubmitWithReceiptAsync(command, context.RequestAborted)).Receipt.Since(since).ToJson(), Json)
         : Problems.Of(StatusCodes.Status400BadRequest, $"receipt is '{wanted}'; allowed: true");
 
     private int MaxBytes => present().Limits.MaxCommandBytes;
@@ -189,11 +198,13 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     private void Confirm(HttpContext context) =>
         context.Response.Headers["X-HotStuff-Replies"] = present().Committee.OneHonest.ToString(CultureInfo.InvariantCulture);
 
-    private async Task<IResult> AnswerAsync(Func<Task<IResult>> answer)
+    private async Task<IResult> AnswerAsync(string? sinceEpoch, Func<Epoch, Task<IResult>> answer)
     {
+        if (!long.TryParse(sinceEpoch ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var since))
+            return Problems.Of(StatusCodes.Status400BadRequest, $"sinceEpoch is '{sinceEpoch}'; allowed: the number of an epoch");
         try
         {
-            return await answer();
+            return await answer(new Epoch(since));
         }
         catch (HotStuffClientException exception)
         {

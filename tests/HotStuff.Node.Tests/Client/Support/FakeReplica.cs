@@ -101,6 +101,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         _signatures = options.Signatures;
         var epochs = new ClientEpochs(() => Chain.Latest, () => Shown?.Invoke() ?? Chain, next => OnProposed(next))
         {
+            History = () => Chain,
             Largest = () => Chain.Latest.Limits.MaxBlockBytes < options.Limits.MaxBlockBytes ? options.Limits : Chain.Latest.Limits,
         };
         _listener = await ClientListener.StartAsync(options with { Epochs = epochs }, this);

@@ -52,6 +52,19 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
+    public async Task A_remembered_epoch_retires_an_authority_until_a_restore_gives_it_up()
+    {
+        Genesis.Load(In(Recent)).Trusting([]).Save(In(Recent));
+        var genesis = Genesis.Load(In(Recent));
+        EpochMemory.Of(genesis)!.Remember(_epochs);
+        Assert.Contains("was retired in epoch 1", (await GrantAsync(Retired)).FailedWith(1), StringComparison.Ordinal);
+
+        RememberedEpochs.KeepOnly(genesis, EpochChain.Of(genesis));
+
+        (await GrantAsync(Retired)).Succeeded();
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
     public async Task An_authority_of_the_last_epoch_is_not_reported_as_unlisted()
     {
         var result = await GrantAsync("new.key");

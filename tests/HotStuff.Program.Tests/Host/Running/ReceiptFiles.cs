@@ -28,6 +28,9 @@ public sealed class ReceiptFiles : IAsyncLifetime
     /// <summary>The proof that a key has no value at that checkpoint.</summary>
     public string NoValue => _cluster.File("no-value.json");
 
+    /// <summary>A receipt and a proof for a verifier that knows epoch 1.</summary>
+    public IReadOnlyList<string> Shortened => [_cluster.File("short-receipt.json"), _cluster.File("short-proof.json")];
+
     public async Task InitializeAsync()
     {
         await _cluster.InitializeAsync();
@@ -38,6 +41,8 @@ public sealed class ReceiptFiles : IAsyncLifetime
         await RunAsync("kv", "get", "colour", "--receipt", Later);
         Assert.Equal("green", (await ReadCheckpointAsync("colour", Value)).Succeeded().Trim());
         Assert.Equal(1, (await _cluster.RunAsync("kv", "get", "flavour", "--proof", NoValue)).ExitCode);
+        await RunAsync("kv", "get", "colour", "--receipt", Shortened[0], "--since-epoch", "1");
+        await RunAsync("kv", "get", "colour", "--proof", Shortened[1], "--since-epoch", "1");
         await RunAsync("down");
     }
 

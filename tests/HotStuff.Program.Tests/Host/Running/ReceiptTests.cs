@@ -55,6 +55,18 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     }
 
     [NodeFact]
+    public async Task Both_verifiers_accept_a_shortened_file_with_the_remembered_epochs()
+    {
+        var remembered = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(files.Genesis)!, "*.epochs"));
+        foreach (var file in files.Shortened)
+        {
+            (await VerifyAsync(file)).Succeeded();
+            (await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", file, remembered)).Succeeded();
+            Assert.Contains("must know epoch 1", (await NodeAsync(file)).FailedWith(1), StringComparison.Ordinal);
+        }
+    }
+
+    [NodeFact]
     public async Task The_JavaScript_verifier_agrees_with_verify()
     {
         foreach (var file in new[] { files.First, files.Later, files.Shared })

@@ -73,6 +73,7 @@ internal sealed class BackupCommand : FileCommand
         var backup = new Backup(stream, path, genesis, progress);
         foreach (var record in backup.ReadState())
             progress.Bytes("verified", record.Next, backup.Length);
+        RememberedEpochs.Warn(genesis, later => backup.WhyNotIn(EpochChain.TrustedBy(later)));
         return BackupText.Describe(backup);
     }
 }

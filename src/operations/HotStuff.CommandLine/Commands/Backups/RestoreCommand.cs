@@ -49,7 +49,8 @@ internal sealed class RestoreCommand : FileCommand
         var isSeed = data is not null && !isLost;
         if (isSeed && _copies.EndsEarlier(arguments))
             throw ProblemException.Usage("--to-height and --to-time need --lost-chain, because a seeded replica fetches all later blocks");
-        var options = _current.Read(arguments);
+        var remembering = _current.Read(arguments);
+        var options = isSeed ? remembering : remembering.WithoutMemory();
         var save = isDry ? null : arguments.GetValue(_save);
         using var saved = save is null ? null : new NewFile(save = await files.OutputAsync(save, isBinary: true));
         using var target = data is null || isDry ? null : new NewDirectory(data);
@@ -60,6 +61,9 @@ internal sealed class RestoreCommand : FileCommand
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
             : [.. await copies.FindNewerObserversAsync(plan), .. await CheckLossAsync(arguments, options, plan, cancellationToken)];
         copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
+        RememberedEpochs.Warn(remembering.Genesis, later => later.Handovers.Length > plan.Epochs.Latest.Epoch.Number && !isSeed
+            ? $"the chain has reached epoch {later.Handovers.Length}, but the copies end in epoch {plan.Epochs.Latest.Epoch.Number}"
+            : plan.History.WhyNotIn(EpochChain.TrustedBy(later)));
         if (saved is not null)
         {
             Backup.Write(plan.History, saved.Stream, files.Progress);
@@ -74,6 +78,8 @@ internal sealed class RestoreCommand : FileCommand
             new MachineFile(target.Path).Record(machine);
         new Restoration(plan.History) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
             .Into(target, options.Genesis);
+        if (isLost)
+            RememberedEpochs.KeepOnly(remembering.Genesis, plan.Epochs);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
         files.Report(isLost
             ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run:\n  "

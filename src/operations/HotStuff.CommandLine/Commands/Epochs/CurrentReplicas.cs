@@ -69,6 +69,10 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     public static async Task<ChainStatus> AskAsync(ClientOptions options, CancellationToken cancellationToken)
     {
         var status = await AskAsync(options with { AsksForPendingEpoch = true }, includeEvidence: false, cancellationToken);
-        return status.Replicas.Any(replica => replica is not null) ? status : throw NoAnswer();
+        if (status.Replicas.All(replica => replica is null))
+            throw status.Advice is null ? NoAnswer() : new ProblemException($"{NoAnswer().Message}; {status.Advice}");
+        if (status.Advice is { } advice)
+            Console.Error.WriteLine($"hotstuff: {advice}");
+        return status;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class EpochStatusCommand : HostCommand
         "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
 
     private readonly Option<string?> _genesisOut = NewOption.OptionalText(
-        "--genesis-out", "Writes a genesis file with all epochs so far, whose readers cannot be misled with retired keys", "FILE");
+        "--genesis-out", "Writes a genesis file with all epochs so far, for a new client, node or auditor", "FILE");
 
     public EpochStatusCommand()
         : base("status", "Shows the current epoch, its replicas, a pending change, and whether removed replicas may be switched off.")
@@ -83,6 +83,8 @@ internal sealed class EpochStatusCommand : HostCommand
             Terminal.Line(stands);
         if (status.WhyUnconfirmed is { } doubt)
             Console.Error.WriteLine($"hotstuff: {doubt}");
+        if (status.IsWitnessed && EpochMemory.Of(genesis)?.Remember(status.Epochs!.UpTo(status.Configuration.Epoch)) is { } cause)
+            Console.Error.WriteLine($"hotstuff: the epochs are not remembered ({cause}): set {EpochMemory.Variable} to a private folder");
         if (report.Left.Count > 0)
         {
             var left = names.Labels(report.Left.Select(id => new ReplicaId(id)));

@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 
@@ -99,10 +100,15 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                   env:
                   - name: HOTSTUFF__DATA_DIRECTORY
                     value: /data/replica
+                  - name: {EpochMemory.Variable}
+                    value: /data/epochs
           """
         : $"""
                   image: hotstuff
                   args: [node, --config, {ReplicaMachine.Settings}, --data, /data/replica]
+                  env:
+                  - name: {EpochMemory.Variable}
+                    value: /data/epochs
           """;
 
     private string Kustomization(string folder)

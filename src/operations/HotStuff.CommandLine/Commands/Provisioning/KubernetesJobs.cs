@@ -1,3 +1,5 @@
+using HotStuff.Client;
+
 namespace HotStuff.CommandLine;
 
 /// <summary>The manifests that back up one replica in Kubernetes, and restore it before its first start.</summary>
@@ -83,6 +85,9 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
                     image: hotstuff
                     imagePullPolicy: IfNotPresent
                     command: [sh, /etc/hotstuff/{BackupJob.Script}]
+                    env:
+                    - name: {EpochMemory.Variable}
+                      value: {machine.BackupVolume}/epochs
                     securityContext:
                       allowPrivilegeEscalation: false
                       readOnlyRootFilesystem: true

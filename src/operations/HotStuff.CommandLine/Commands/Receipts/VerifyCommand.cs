@@ -37,12 +37,15 @@ internal sealed class VerifyCommand : HostCommand
         var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
         if (isValue)
         {
-            Print(genesis, new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why));
+            var proof = new StateProof(StateProofFile.Decode(file, content));
+            Print(genesis, proof.Verify(genesis, out var why) ?? throw Nothing(file, why));
+            RememberedEpochs.Warn(genesis, later => proof.Verify(later, out var problem) is null ? problem : null);
         }
         else
         {
             var proven = new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why);
             Print(genesis, proven, arguments.GetValue(_machine));
+            RememberedEpochs.Warn(genesis, later => proven.Receipt.Verify(later, out var problem) is null ? problem : null);
         }
 
         return Task.FromResult(ExitCode.Ok);
@@ -52,7 +55,7 @@ internal sealed class VerifyCommand : HostCommand
 
     private static void Print(Genesis genesis, ProvenCommand proven, string? machine)
     {
-        var latest = LatestEpoch(genesis, proven.Receipt.Content.Handovers);
+        var latest = LatestEpoch(genesis, proven.Epoch, proven.Receipt.Content.Handovers);
         var words = ReceiptWords.Of(proven.Command, proven.Result, machine, latest.Limits.StateMachine);
         Console.WriteLine("proven: the replicas executed this command");
         Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
@@ -73,13 +76,14 @@ internal sealed class VerifyCommand : HostCommand
         Print("key", Exact.Word(proven.Key.Span));
         if (proven.Value is { } value)
             Print("value", Exact.Word(value.Span));
-        Print("signed by", SignersOf(genesis.NamesIn(LatestEpoch(genesis, proven.Proof.Content.Handovers)), proven.Signers, proven.Epoch));
+        var latest = LatestEpoch(genesis, proven.Epoch, proven.Proof.Content.Handovers);
+        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch));
     }
 
     private static void Print(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
 
-    private static EpochConfiguration LatestEpoch(Genesis genesis, IEnumerable<Handover> verified) =>
-        EpochChain.TrustedBy(genesis).Merge(verified, out _)!.Latest;
+    private static EpochConfiguration LatestEpoch(Genesis genesis, Epoch signed, IReadOnlyList<Handover> verified) =>
+        ProofChecks.FindEpochs(genesis, genesis.ChainId, signed, verified, out var problem)?.Latest ?? throw new ProblemException(problem);
 
     private static string SignersOf(OwnerNames names, IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
         $"{names.Labels(signers)}: f+1 of the replicas of epoch {epoch.Number}";

@@ -35,8 +35,8 @@ internal sealed class CredentialOptions
         return client with { Credentials = credentials };
     }
 
-    /// <summary>The authorities of the last epoch that a genesis file has.</summary>
-    public static ClientAuthorities AuthoritiesOf(Genesis genesis) => EpochChain.TrustedBy(genesis).Latest.Limits.Authorities
+    /// <summary>The authorities of the last known epoch.</summary>
+    public static ClientAuthorities AuthoritiesOf(Genesis genesis) => EpochMemory.KnownTo(genesis).Latest.Limits.Authorities
         ?? throw new ProblemException($"clients of {genesis.Chain} need no grant: the chain was created without authorities");
 
     public CredentialFiles? Files(ParseResult arguments) => (arguments.GetValue(_key), arguments.GetValue(_grant)) switch

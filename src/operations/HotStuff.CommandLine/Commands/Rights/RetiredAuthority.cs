@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -6,10 +7,10 @@ namespace HotStuff.CommandLine;
 internal static class RetiredAuthority
 {
     /// <summary>A key that no epoch has listed passes, because its grants are delivered before the epoch that adds it.</summary>
-    /// <exception cref="ProblemException">An epoch in the genesis file has replaced or removed the key.</exception>
+    /// <exception cref="ProblemException">A known epoch has replaced or removed the key.</exception>
     public static void Reject(Genesis genesis, ClientKey authority)
     {
-        var epochs = EpochChain.TrustedBy(genesis);
+        var epochs = EpochMemory.KnownTo(genesis);
         if (epochs.All.LastOrDefault(epoch => epoch.Limits.Authorities?.Contains(authority.PublicKey.Span) == true) is { } last
             && last.Epoch < epochs.Latest.Epoch)
         {

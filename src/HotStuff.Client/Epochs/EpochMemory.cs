@@ -1,0 +1,123 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client;
+
+/// <summary>
+/// The file in which nodes, clients and commands remember a chain's epochs (docs/deploy/security.md). It has the format of a genesis file.
+/// Several processes may share it. No method fails because of the file: an unusable one counts as empty.
+/// </summary>
+internal sealed class EpochMemory(Genesis genesis, string directory)
+{
+    public const string Variable = "HOTSTUFF_EPOCHS_DIRECTORY";
+
+    private const UnixFileMode ReadableByAll = PrivateFiles.OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    // An unfinished file of this age was left by a killed process.
+    private static readonly TimeSpan MaxWriteTime = TimeSpan.FromMinutes(1);
+
+    public string FilePath { get; } = Path.GetFullPath(Path.Combine(directory, $"chain-{genesis.ChainId}.epochs"));
+
+    private string Folder => Path.GetDirectoryName(FilePath)!;
+
+    /// <summary>Null if the genesis does not come from a file, or if the user has switched the memory off.</summary>
+    public static EpochMemory? Of(Genesis genesis) => (genesis.Source, Environment.GetEnvironmentVariable(Variable)) switch
+    {
+        (null, _) or (_, "off") => null,
+        (var source, null or "") => new EpochMemory(genesis, Path.GetDirectoryName(source)!),
+        (_, var chosen) => new EpochMemory(genesis, chosen),
+    };
+
+    /// <summary>The epochs of a genesis file, and the remembered ones that follow them.</summary>
+    public static EpochChain KnownTo(Genesis genesis) => Of(genesis)?.Recall() ?? EpochChain.TrustedBy(genesis);
+
+    /// <inheritdoc cref="KnownTo"/>
+    /// <remarks>If the genesis file has another history, that one wins.</remarks>
+    public EpochChain Recall()
+    {
+        var listed = EpochChain.TrustedBy(genesis);
+        return listed.Merge(Read(), out _) ?? listed;
+    }
+
+    /// <summary>Adds epochs, unless another history is remembered. Returns why the file cannot be written, or null.</summary>
+    public string? Remember(EpochChain epochs) =>
+        Update(known => known.Merge(epochs.Since(Epoch.Genesis), out _) ?? known);
+
+    /// <summary>The same for a replica's own epochs, which replace another history.</summary>
+    public string? Adopt(EpochChain epochs) =>
+        Update(known => known.Merge(epochs.Since(Epoch.Genesis), out _) ?? epochs);
+
+    /// <summary>Forgets the epochs of a lost history after <paramref name="kept"/>, unless another process has replaced them.</summary>
+    public void Forget(EpochChain lost, Epoch kept) => Update(known =>
+        known.History.EndOf(kept) is { } end && end == lost.History.EndOf(kept) ? known.UpTo(kept) : known);
+
+    private IEnumerable<Handover> Read()
+    {
+        try
+        {
+            // A pipe has no length, and would block its reader.
+            return new FileInfo(FilePath) is { Exists: true, LinkTarget: null, Length: > 0 } && IsTrusted(Folder) && IsTrusted(FilePath)
+                && JsonFields.Parse(FilePath, ConfigurationFile.Read(FilePath, Genesis.MaxBytesWithHandovers)) is var fields
+                && fields.Has(HandoverList.Key)
+                    ? HandoverList.Decode(fields)
+                    : [];
+        }
+        catch (Exception problem) when (problem is ConfigurationProblemException || FileErrors.Is(problem))
+        {
+            return [];
+        }
+    }
+
+    private bool IsTrusted(string path) => FileTrust.IsTrusted(path, genesis.Source ?? Folder);
+
+    private string? Update(Func<EpochChain, EpochChain> change)
+    {
+        if (Recall() is var known && change(known) == known)
+            return null;
+        try
+        {
+            PrivateFiles.CreateDirectory(Folder);
+            if (!IsTrusted(Folder))
+                return $"other users can write to {Folder}";
+            Replace(() => GenesisFile.Encode(genesis.Trusting(change(Recall()).Since(Epoch.Genesis)).With(ReplicaMoves.None)));
+            return null;
+        }
+        catch (Exception problem) when (FileErrors.Is(problem))
+        {
+            return $"{FilePath}: {FileErrors.CauseOf(FilePath, problem)}";
+        }
+    }
+
+    /// <summary>The unfinished file is also the lock, under which the content is computed. So no writer undoes another's epochs.</summary>
+    private void Replace(Func<byte[]> content)
+    {
+        var begun = $"{FilePath}.new";
+        if (new FileInfo(begun) is { Exists: true } left
+            && (HostRuntime.Default.Time.GetUtcNow().UtcDateTime - left.LastWriteTimeUtc).Duration() > MaxWriteTime)
+        {
+            left.Delete();
+        }
+
+        var file = PrivateFiles.Open(begun, FileMode.CreateNew, FileShare.None, bufferSize: 0);
+        try
+        {
+            using (file)
+            {
+                // A service must be able to read what root's commands have learned in its folder.
+                if (!OperatingSystem.IsWindows())
+                    File.SetUnixFileMode(file.SafeFileHandle, ReadableByAll);
+                file.Write(content());
+                DurableFile.Flush(file.SafeFileHandle);
+            }
+
+            File.Move(begun, FilePath, overwrite: true);
+        }
+        catch
+        {
+            File.Delete(begun);
+            throw;
+        }
+
+        DurableFile.FlushDirectory(Folder);
+    }
+}
