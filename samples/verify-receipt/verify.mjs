@@ -39,6 +39,7 @@ function chainIdOf(genesis) {
     ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))],
     ...genesis.limits.storageQuota === undefined ? [] : [field(Buffer.from(`q${genesis.limits.storageQuota}`))],
     ...genesis.limits.responseQuota === undefined ? [] : [field(Buffer.from(`i${genesis.limits.responseQuota}`))],
+    ...genesis.limits.historyQuota === undefined ? [] : [field(Buffer.from(`h${genesis.limits.historyQuota}`))],
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
     ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))],
     ...owners === undefined ? [] : [field(Buffer.concat([Buffer.from('o'), sha256(Buffer.from(owners))]))],

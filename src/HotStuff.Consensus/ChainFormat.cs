@@ -51,6 +51,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>An authority revokes only its own grants, and has its own share of the client table.</summary>
     public bool SeparatesAuthorities => typedFormat >= 2;
 
+    /// <summary>Whether every binary that can follow the chain knows <see cref="ProtocolLimits.HistoryQuota"/>.</summary>
+    public bool MayHaveHistoryQuota => typedFormat >= 4;
+
     /// <summary>The snapshot interval counts the work of typed commands as well as their bytes.</summary>
     public bool WeighsCommands => typedFormat >= 2;
 

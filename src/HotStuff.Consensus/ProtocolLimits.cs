@@ -5,6 +5,7 @@ public sealed record ProtocolLimits
 {
     internal const long MinStorageQuota = 64 * 1024;
     internal const long MaxStorageQuota = 1L << 50;
+    internal const long MinHistoryQuota = 1024 * 1024;
 
     private const int BlockCommandsCeiling = 1_000_000;
     private const int BlockBytesCeiling = 16 * 1024 * 1024;
@@ -51,6 +52,12 @@ public sealed record ProtocolLimits
     /// clients share one quota. Requires <see cref="TypedFormat"/> 3.
     /// </summary>
     public long? ResponseQuota { get; init; }
+
+    /// <summary>
+    /// The bytes that each member may add to the blocks per hour, including refused commands, 1 MiB to 1 PiB; null for no limit. Requires
+    /// <see cref="Authorities"/> and <see cref="TypedFormat"/> 4.
+    /// </summary>
+    public long? HistoryQuota { get; init; }
 
     /// <summary>
     /// Whether snapshots are incremental: they hold digests of pages instead of all entries, so their cost is proportional to the changes.
@@ -153,6 +160,8 @@ public sealed record ProtocolLimits
             return $"storageQuota is {StorageQuota}; allowed: {MinStorageQuota} to {MaxStorageQuota}";
         if (ResponseQuota is < MinStorageQuota or > MaxStorageQuota)
             return $"responseQuota is {ResponseQuota}; allowed: {MinStorageQuota} to {MaxStorageQuota}";
+        if (HistoryQuota is < MinHistoryQuota or > MaxStorageQuota)
+            return $"historyQuota is {HistoryQuota}; allowed: {MinHistoryQuota} to {MaxStorageQuota}";
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)

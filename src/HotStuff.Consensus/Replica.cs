@@ -195,6 +195,9 @@ public sealed class Replica
     /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> passes it the peers' messages.</summary>
     internal Disseminator Disseminate(LaneContext context, long firstNumber) => _pool.Disseminate(context, firstNumber);
 
+    /// <inheritdoc cref="Mempool.AcceptsFromPeer"/>
+    internal void LimitPeers(Func<ReplicaId, CommandSegment, bool> accepts) => _pool.Mempool.AcceptsFromPeer = accepts;
+
     /// <inheritdoc cref="BlockBatching.SetTiming"/>
     internal void SetTiming(TimeSpan now, TimeSpan? viewLength) => _wait.Batching.SetTiming(now, viewLength);
 

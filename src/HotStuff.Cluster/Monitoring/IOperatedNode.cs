@@ -114,6 +114,9 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>Null unless a storage quota is in force.</summary>
     internal StateMachine.StorageUsage? Storage { get; init; }
 
+    /// <summary>Null unless a history quota is in force.</summary>
+    internal StateMachine.StorageUsage? HistoryUsage { get; init; }
+
     internal IReadOnlyList<StateMachine.ResponseShare>? Responses { get; init; }
 
     /// <summary>How long commands have waited without a commit; null while view changes could explain the wait.</summary>

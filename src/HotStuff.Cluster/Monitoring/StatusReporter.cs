@@ -68,6 +68,7 @@ internal sealed class StatusReporter(
             Protocol = inquiry.Replica,
             Peers = StatesOf(inquiry.Peers),
             Storage = inquiry.Storage,
+            HistoryUsage = actors.Accounts.History.Ledger?.Usage(opened.Runtime.Time.GetUtcNow()),
             Responses = inquiry.Responses,
         };
         var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);

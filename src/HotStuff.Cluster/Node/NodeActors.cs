@@ -272,6 +272,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             State = state,
             Backend = _backend,
             Unnamed = opened.Unnamed,
+            HistoryBudget = Accounts.History,
             Height = _executed,
             Checksums = Checksums,
             Store = _store,

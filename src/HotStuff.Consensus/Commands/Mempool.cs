@@ -74,6 +74,9 @@ public sealed class Mempool
     /// <summary>Called for each copy that is removed.</summary>
     internal Action<WaitingSegment>? Removed { get; set; }
 
+    /// <summary>Decides last whether a peer's batch is added, so it sees no duplicates; null to add all.</summary>
+    internal Func<ReplicaId, CommandSegment, bool>? AcceptsFromPeer { get; set; }
+
     /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
     public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue(null));
 
@@ -223,6 +226,8 @@ public sealed class Mempool
         if (batch?.CopyIn(queue) is not null)
             return true;
         if (!queue.HasCapacityFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))
+            return false;
+        if (queue.Peer is { } peer && AcceptsFromPeer?.Invoke(peer, segment) == false)
             return false;
 
         if (batch is null)

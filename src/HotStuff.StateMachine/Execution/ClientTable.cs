@@ -73,11 +73,15 @@ public sealed class ClientTable
         _limits = limits;
         _results = new ReplyWriter(limits);
         Access = access;
+        HistoryLedger = HistoryLedger.Under(limits);
         AdoptAuthorities(height: -1);
     }
 
     /// <summary>Null on chains without access control.</summary>
     internal ClientAccess? Access { get; }
+
+    /// <summary>Null without a history quota.</summary>
+    internal HistoryLedger? HistoryLedger { get; set; }
 
     /// <summary>Is told the result of each command that runs.</summary>
     internal Inspector? Inspector { get; set; }
@@ -105,6 +109,7 @@ public sealed class ClientTable
         while (limits.History != _limits.History && _sessions.Count > 0)
             EvictOne();
         _limits = limits;
+        HistoryLedger = HistoryLedger.Under(limits, HistoryLedger);
         AdoptAuthorities(height.Number);
         _results = new ReplyWriter(limits);
         while (_sessions.Count > limits.MaxSessions)
@@ -156,6 +161,8 @@ public sealed class ClientTable
 
     /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
     public long HighestOf(ClientId client) => _sessions.TryGetValue(client, out var session) ? session.Window.Highest : 0;
+
+    internal bool HasRun(ClientId client, long sequence) => _sessions.GetValueOrDefault(client)?.Window.Contains(sequence) == true;
 
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
 
@@ -464,6 +471,7 @@ public sealed class ClientTable
         destination.Advance(writer.Length);
         Access?.Snapshot(destination);
         _shares?.Snapshot(destination);
+        HistoryLedger?.Snapshot(destination);
 
         foreach (var session in _byActivity)
         {
@@ -520,7 +528,8 @@ public sealed class ClientTable
             || sessions > limits.MaxSessions
             || kept < 0
             || access?.TryRestore(ref reader) == false
-            || table._shares?.TryRestore(ref reader) == false)
+            || table._shares?.TryRestore(ref reader) == false
+            || (table.HistoryLedger is { } empty && (table.HistoryLedger = empty.TryRead(ref reader)) is null))
         {
             return null;
         }

@@ -13,6 +13,7 @@ public sealed partial class ReplicatedState
 {
     private readonly IStateMachine _machine;
     private readonly SignatureCheck? _verify;
+    private readonly List<string?> _historyPayers = [];
     private ProtocolLimits _limits;
     private Epoch _epoch;
     private ClientTable _clients;
@@ -66,6 +67,9 @@ public sealed partial class ReplicatedState
 
     /// <summary>The limits of the last block's epoch.</summary>
     internal ProtocolLimits Limits => _limits;
+
+    /// <inheritdoc cref="ClientTable.HistoryLedger"/>
+    internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;
 
     /// <summary>The height of the last block executed.</summary>
     public Height Height => Last?.Height ?? Height.Genesis;
@@ -137,6 +141,7 @@ public sealed partial class ReplicatedState
         if (_limits.Format.WeighsCommands && Stored is { } stored)
             _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
         _clients.Observer = Observer;
+        _historyPayers.Clear();
         var results = new SegmentResults[block.Segments.Count];
         var room = (long)ClientTable.MaxLongBytes;
         var context = new CommandContext
@@ -153,15 +158,34 @@ public sealed partial class ReplicatedState
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
+            var isNew = HistoryLedger is not null && !_clients.HasRun(block.Segments[i].Client, block.Segments[i].FirstSequence);
             // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
             results[i] = _clients.Execute(block.Segments[i], _machine, context, room / (results.Length - i));
             context = context with { Position = context.Position + block.Segments[i].Count };
             room -= _clients.LongBytes;
+            if (HistoryLedger is not null)
+                _historyPayers.Add(isNew ? ChargeHistory(block, block.Segments[i]) : null);
             took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);
         }
 
         return results;
     }
+
+    /// <summary>
+    /// A member pays when a batch's first command runs or is denied under a valid grant. That happens only once, so replays and revoked
+    /// keys cost it nothing. Returns the payer.
+    /// </summary>
+    private string? ChargeHistory(Block block, CommandSegment batch)
+    {
+        if (!_clients.HasRun(batch.Client, batch.FirstSequence) || OwnerOf(batch.Client) is not { } owner || block.Time is not { } time)
+            return null;
+        var bytes = batch.Encoded.Length + (HistoryLedger.BlockOverhead / block.Segments.Count);
+        _clients.HistoryLedger = HistoryLedger?.Charge(owner, bytes, time);
+        return owner;
+    }
+
+    /// <summary>The owner whose history quota has paid for a batch of the last block; null if none has.</summary>
+    internal string? HistoryPayerOf(int batch) => batch < _historyPayers.Count ? _historyPayers[batch] : null;
 
     /// <summary>Looks up a batch's results without changing state; null unless all its commands have executed.</summary>
     public SegmentResults? FindResults(CommandSegment segment) => _clients.Find(segment);

@@ -16,7 +16,7 @@ internal sealed class RightsCheck(
     {
         var hasValidGrant = access.WhyNot(_grant, now) is null;
         if (hasValidGrant && _grant!.Rights.HasFlag(ClientRights.Write))
-            return new RightsVerdict(RightsOutcome.MayWrite, segment.BodyDigest) { Owner = _grant.Owner };
+            return new RightsVerdict(RightsOutcome.MayWrite, segment.BodyDigest) { Grant = _grant };
 
         string? reason = null;
         var denied = 0;
@@ -36,7 +36,7 @@ internal sealed class RightsCheck(
             : RightsOutcome.Denied;
         return new RightsVerdict(outcome, segment.BodyDigest, reason ?? "")
         {
-            Owner = access.OwnerOf(_grant, now),
+            Grant = access.WhyNot(_grant, now) is null ? _grant : null,
             HasValidGrant = hasValidGrant,
             IsFinal = onlyPresents || (_grant is not null && access.HasEnded(_grant, now)),
         };

@@ -12,8 +12,10 @@ internal sealed record RightsVerdict(RightsOutcome Outcome, Digest Commands, str
 
     public Height Height { get; init; }
 
-    /// <summary>The owner of the valid grant that the session has, or that the batch presents.</summary>
-    public string? Owner { get; init; }
+    /// <summary>The valid grant that the session has, or that the batch presents.</summary>
+    public ClientGrant? Grant { get; init; }
+
+    public string? Owner => Grant?.Owner;
 
     /// <summary>Whether the session has a valid grant, so that other batches of it may be allowed.</summary>
     public bool HasValidGrant { get; init; }

@@ -12,6 +12,9 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     // A day of 1,000 commands/s, with results of 300 bytes, stays below the warnings.
     private const long ServiceResponseQuota = 64L * 1024 * Mebibyte;
 
+    // One member can sustain 10,000 commands/s of 200 bytes.
+    private const long OwnersHistoryQuota = 8L * 1024 * Mebibyte;
+
     private readonly Option<int?> _blockBytes = Size(
         "--block-bytes", "The maximum payload size of a block, in bytes", 1024, 16 * Mebibyte, defaults?.MaxBlockBytes);
 
@@ -42,6 +45,12 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         "The bytes of responses that a typed service keeps on disk for each member's request identifiers, or none; "
         + "64GiB for a chain of members or of a provisioned program",
         ProtocolLimits.MinStorageQuota,
+        ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
+
+    private readonly Option<long?> _historyQuota = NewOption.BytesOrNone(
+        "--history-quota",
+        "The bytes that each member may add to blocks and archives per hour, or none; 8GiB for a new chain with several authorities",
+        ProtocolLimits.MinHistoryQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
     private readonly Option<bool> _wide = NewOption.Flag(
@@ -87,6 +96,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         Machine,
         _storageQuota,
         _responseQuota,
+        _historyQuota,
     ];
 
     /// <summary>The value of <see cref="Checkpoints"/> that these limits have.</summary>
@@ -108,6 +118,12 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         arguments.IsGiven(_responseQuota) || limits.TypedFormat < 3 || MachineNames.IsBuiltIn(limits.StateMachine)
             ? limits
             : limits with { ResponseQuota = ServiceResponseQuota };
+
+    /// <summary>Adds the default history quota to a new chain with several authorities.</summary>
+    public ProtocolLimits ForOwners(ParseResult arguments, ProtocolLimits limits) =>
+        !arguments.IsGiven(_historyQuota) && limits is { Format.MayHaveHistoryQuota: true, Authorities.Keys.Length: > 1 }
+            ? limits with { HistoryQuota = OwnersHistoryQuota }
+            : limits;
 
     /// <summary>
     /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
@@ -144,6 +160,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
         StorageQuota = arguments.GivenValue(_storageQuota) switch { null => basis.StorageQuota, 0 => null, var bytes => bytes },
         ResponseQuota = arguments.GivenValue(_responseQuota) switch { null => basis.ResponseQuota, 0 => null, var bytes => bytes },
+        HistoryQuota = arguments.GivenValue(_historyQuota) switch { null => basis.HistoryQuota, 0 => null, var bytes => bytes },
         PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
         StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
         TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,

@@ -44,7 +44,9 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     private double _blocksPerSecond;
 
     /// <summary>The number of validators, each of which is a gateway.</summary>
-    public int Gateways { get; set; } = 1;
+    public int Gateways { get => History.Gateways; set => History.Gateways = value; }
+
+    public HistoryBudget History { get; } = new(time);
 
     /// <summary>The sessions that this gateway knows. Only the gateway actor changes them.</summary>
     public ConcurrentDictionary<ClientId, Session> Sessions { get; } = [];
@@ -101,6 +103,13 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
             credit.Charge(cost * (isAccepted ? withExecution : PartOfDropped));
             return isAccepted;
         }
+    }
+
+    /// <summary>Applies the history quota to a peer's verified batch. One that may be a replay never counts against its member.</summary>
+    public bool TryAcceptIntoHistory(ReplicaId peer, CommandSegment batch)
+    {
+        var isNew = Sessions.TryGetValue(batch.Client, out var session) && batch.FirstSequence > Math.Max(session.Settled, session.Ordered);
+        return History.TryAccept(peer, isNew ? session.Payer.Owner : null, batch);
     }
 
     /// <summary>Charges a request that orders no commands. Returns how long its connection must pause.</summary>
@@ -242,5 +251,9 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     }
 
     /// <summary>Who pays for a session, and a sequence number that ran a while ago. Batches up to it are probably replays.</summary>
-    public readonly record struct Session(Payer Payer, long Settled);
+    public readonly record struct Session(Payer Payer, long Settled)
+    {
+        /// <summary>The highest sequence number in a block, whether it ran or not. It is kept only under a history quota.</summary>
+        public long Ordered { get; init; }
+    }
 }

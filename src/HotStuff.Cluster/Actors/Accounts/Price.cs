@@ -40,4 +40,8 @@ internal static class Price
 /// <param name="Execution">The measured time, and the price of the results.</param>
 /// <param name="Owner">The owner of the session's grant, if that is valid.</param>
 /// <param name="IsReplay">Whether the batch had run before. Any leader can repeat a batch, so its client does not pay.</param>
-internal readonly record struct Bill(double Ordering, double Execution, string? Owner = null, bool IsReplay = false);
+internal readonly record struct Bill(double Ordering, double Execution, string? Owner = null, bool IsReplay = false)
+{
+    /// <inheritdoc cref="ReplicatedState.HistoryPayerOf"/>
+    public string? HistoryPayer { get; init; }
+}

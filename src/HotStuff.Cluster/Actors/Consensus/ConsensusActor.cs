@@ -59,6 +59,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup.Crypto.Tell(new ConsensusReady(Self));
         _setup.Gateway.Tell(new ConsensusReady(Self));
         _setup.Recorder?.Start(_setup.Replica);
+        ApplyHistoryQuota();
         Step(new ReplicaEvent.Started());
         ApplyKnownEnd();
         DrainFollowUps();
@@ -174,6 +175,12 @@ public sealed partial class ConsensusActor : UntypedActor
     {
         if (_setup.Epochs?.KnownEnd is { } end)
             Step(new ReplicaEvent.EndCertificateFormed(end));
+    }
+
+    private void ApplyHistoryQuota()
+    {
+        if (_setup is { Replica.Limits.HistoryQuota: not null, Accounts: { } accounts })
+            _setup.Replica.LimitPeers(accounts.TryAcceptIntoHistory);
     }
 
     private void OnOperator(OperatorRequest request)
@@ -317,6 +324,7 @@ public sealed partial class ConsensusActor : UntypedActor
         };
         _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger(), _runtime) { Peers = _interpreter.Peers };
         _operated.Enter(_setup);
+        ApplyHistoryQuota();
         foreach (var input in firstInputs)
             Step(input);
         ApplyKnownEnd();

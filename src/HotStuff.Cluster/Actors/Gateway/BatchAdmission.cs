@@ -14,6 +14,10 @@ internal sealed class BatchAdmission
     // The height also jumps at a start, and when a snapshot is installed.
     private const int MaxBlocksAtOnce = 16;
 
+    // Clients compare the reasons of f+1 replicas, so it has no figures.
+    private const string QuotaUsedUp =
+        "the client's member has used up its history quota: retry later, or raise --history-quota in a new epoch";
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
     // Copies of a pending batch reach consensus at most this often.
@@ -28,6 +32,7 @@ internal sealed class BatchAdmission
     private readonly KeyValuePair<string, object?> _tag;
     private readonly PendingLimit _pendingLimit;
     private readonly DenialBudget _denials;
+    private readonly RightsReserve _reserve;
     private readonly RecentBatches _committed = new();
     private long _chargedHeight;
 
@@ -44,12 +49,15 @@ internal sealed class BatchAdmission
         _pendingLimit = new PendingLimit(setup.MaxPendingCommands, setup.MaxPendingBytes);
         Queue = new BatchQueue(setup.Accounts, setup.Time, Order) { Limits = setup.Limits };
         _denials = new DenialBudget(setup.Time);
+        _reserve = new RightsReserve(setup.Time);
     }
 
     /// <summary>The consensus actor. It does not exist yet during start-up, and batches are rejected until it does.</summary>
     public IActorRef Consensus { get; set; } = ActorRefs.Nobody;
 
     public BatchQueue Queue { get; }
+
+    private HistoryBudget History => _setup.Accounts.History;
 
     public void OnSubmitted(ClientConnection connection, CommandSegment segment, bool isRetry)
     {
@@ -79,7 +87,7 @@ internal sealed class BatchAdmission
         // Until the executor has reported the client's highest sequence number, any batch may be a duplicate.
         var mayBeDuplicate =
             isRetry || client.HighestExecuted is not { } highest || segment.FirstSequence <= highest || _committed.Contains(segment.Key);
-        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite))
+        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite) || !History.TryAdmit(client.Owner, segment))
             _lookUp(segment);
         else
             Queue.Add(batch);
@@ -129,6 +137,8 @@ internal sealed class BatchAdmission
             }
 
             var bill = executed.Bills[index];
+            History.Settle(key, bill.HistoryPayer);
+            _clients.NoteOrdered(key.Client, results.LastSequence);
             // Every replica has verified this gateway's batch in vain: nothing ran, or other commands with its numbers did.
             if (batch is { AdmittedAt: not null } && results.Execution is { } execution
                 && (bill.IsReplay || execution.Commands != batch.Segment.BodyDigest))
@@ -158,7 +168,7 @@ internal sealed class BatchAdmission
                 continue;
             RemovePending(answered);
             RecordLatency(answered);
-            if (answered.IsGrantUnknown && WasAllowed(answered.Segment, results))
+            if (answered.IsGrantUnknown && WasAllowed(answered.Segment, results) && !History.IsUsedUp(client.Owner))
                 _denials.Refund(answered.Address, answered.Segment.Encoded.Length);
             if (answered.Connection is { } connection && !recipients.Contains(connection))
                 recipients = [.. recipients, connection];
@@ -188,6 +198,7 @@ internal sealed class BatchAdmission
     public void Sweep()
     {
         var height = _setup.Height.Value;
+        History.Sweep();
         foreach (var client in _clients.All)
         {
             foreach (var batch in client.Pending.Values)
@@ -226,8 +237,10 @@ internal sealed class BatchAdmission
             return false;
         batch.Client.MayWrite = verdict.Outcome == RightsOutcome.MayWrite;
         _clients.SetOwner(batch.Client.Id, verdict.Owner);
-        if (verdict.IsAllowed || batch.Place is not null)
+        if (batch.Place is not null)
             return true;
+        if (verdict.IsAllowed)
+            return AdmitWithinQuota(batch, verdict);
         if (_denials.TrySpend(batch.Address, batch.Segment.Encoded.Length))
         {
             batch.IsGrantUnknown = verdict.Reason is RightsCommand.NoGrant;
@@ -236,6 +249,24 @@ internal sealed class BatchAdmission
 
         RemovePending(batch);
         batch.Connection?.RejectForRights(batch.Segment, verdict);
+        return false;
+    }
+
+    private bool AdmitWithinQuota(GatewayBatch batch, RightsVerdict verdict)
+    {
+        var segment = batch.Segment;
+        if (History.TryAdmit(verdict.Owner, segment))
+            return true;
+        var isAboutRights = RightsReserve.Covers(segment);
+        if (isAboutRights && verdict.Grant is { } grant && _reserve.TrySpend(grant, segment.Encoded.Length))
+            return true;
+
+        RemovePending(batch);
+        // A client does not present its grant again after a denial, so that batch is only postponed.
+        if (History.IsUsedUp(verdict.Owner) && !isAboutRights)
+            batch.Connection?.RejectForRights(segment, verdict with { Outcome = RightsOutcome.Denied, Reason = QuotaUsedUp });
+        else
+            batch.Connection?.TrySendRejected(segment, RejectReason.Overloaded, QuotaUsedUp, RetryAfter);
         return false;
     }
 

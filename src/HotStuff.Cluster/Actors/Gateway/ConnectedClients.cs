@@ -32,8 +32,17 @@ internal sealed class ConnectedClients(GatewaySetup setup, Action<ClientId> adde
     /// <summary>Records the owner of a session's grant, or that it has no valid one.</summary>
     public void SetOwner(ClientId id, string? owner)
     {
-        if (setup.Accounts.Sessions.TryGetValue(id, out var session) && session.Payer.Owner != owner)
-            setup.Accounts.Sessions[id] = session with { Payer = new Payer(owner) };
+        if (Find(id) is not { } client || client.Owner == owner)
+            return;
+        client.Owner = owner;
+        setup.Accounts.Sessions[id] = setup.Accounts.Sessions[id] with { Payer = new Payer(owner) };
+    }
+
+    /// <summary>Raises <see cref="Accounts.Session.Ordered"/>.</summary>
+    public void NoteOrdered(ClientId id, long sequence)
+    {
+        if (setup.Accounts.History.Ledger is not null && setup.Accounts.Sessions.TryGetValue(id, out var session))
+            setup.Accounts.Sessions[id] = session with { Ordered = Math.Max(session.Ordered, sequence) };
     }
 
     public void Sweep(GatewayClient client)

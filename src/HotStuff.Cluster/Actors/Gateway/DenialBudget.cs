@@ -11,7 +11,7 @@ internal sealed class DenialBudget(TimeProvider time)
     public const int MaxBytesPerAddress = 128 * 1024;
 
     /// <summary>What a batch costs beyond its size: the blocks that commit it on an idle chain. It also bounds the table.</summary>
-    public const int BatchOverhead = 2048;
+    public const int BatchOverhead = StateMachine.HistoryLedger.BlockOverhead;
 
     public static readonly TimeSpan Period = TimeSpan.FromHours(1);
 

@@ -162,6 +162,7 @@ public sealed partial class GatewayActor : UntypedActor
                 break;
             case ExecutorActor.Highest highest:
                 _clients.Find(highest.Client)?.HighestExecuted = highest.Sequence;
+                _clients.NoteOrdered(highest.Client, highest.Sequence);
                 _clients.SetOwner(highest.Client, highest.Owner);
                 break;
             case ExecutorActor.Ask or Subscriber:

@@ -16,6 +16,9 @@ internal sealed class GatewayClient(ClientId id)
     /// <summary>Unanswered batches. <see cref="BatchAdmission"/> maintains them.</summary>
     public Dictionary<SegmentKey, GatewayBatch> Pending { get; } = [];
 
+    /// <summary>The owner of the session's valid grant. <see cref="ConnectedClients"/> maintains it.</summary>
+    public string? Owner { get; set; }
+
     /// <summary>Whether the executor has confirmed the right to write since the last sweep. Batches then need no check.</summary>
     public bool MayWrite { get; set; }
 

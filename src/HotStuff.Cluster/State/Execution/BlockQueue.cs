@@ -98,10 +98,13 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
             var executed = setup.Execute(block, took);
             setup.Traces?.Executed(block, setup.Time.GetElapsedTime(started));
             results.AddRange(executed);
-            foreach (var (batch, result, time) in block.Segments.Zip(executed, took))
+            foreach (var (index, (batch, result, time)) in block.Segments.Zip(executed, took).Index())
             {
                 var isReplay = result.Execution?.Height < block.Height;
-                bills.Add(new Bill(Price.Of(batch), time.TotalSeconds + Price.Of(result), setup.State.OwnerOf(batch.Client), isReplay));
+                bills.Add(new Bill(Price.Of(batch), time.TotalSeconds + Price.Of(result), setup.State.OwnerOf(batch.Client), isReplay)
+                {
+                    HistoryPayer = setup.State.HistoryPayerOf(index),
+                });
             }
 
             took.Clear();
@@ -111,7 +114,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
             setup.Backend.AfterBlock(block);
         }
 
-        setup.Height.Value = setup.State.Height;
+        setup.Publish();
         if (results.Count == 0)
             return;
         setup.Gateway.Tell(new ExecutorActor.Executed(results) { Bills = bills });

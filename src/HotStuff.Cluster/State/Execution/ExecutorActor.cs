@@ -70,7 +70,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _recovery.Start(_committed);
         // The replayed commands were counted before the restart.
         ExecutionObserver.Attach(_setup);
-        PublishHeight();
+        _setup.Publish();
     }
 
     /// <inheritdoc/>
@@ -232,8 +232,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         Timers.StartSingleTimer(nameof(ExpireQueries), new ExpireQueries(), QueryScheduler.MaxWait / 2);
     }
 
-    private void PublishHeight() => _setup.Height.Value = State.Height;
-
     private void TakeSnapshot(Block block)
     {
         State.MarkSnapshot();
@@ -265,7 +263,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (_recovery.IsMissing)
             AskForState();
-        PublishHeight();
+        _setup.Publish();
         _pusher.ForgetPages();
         WakeReaders();
     }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
@@ -22,6 +23,9 @@ internal sealed record ExecutorSetup
     /// <summary>Publishes the executed height to other threads.</summary>
     public required ExecutedHeight Height { get; init; }
 
+    /// <summary>Receives the members' usage of the history quota.</summary>
+    public HistoryBudget? HistoryBudget { get; init; }
+
     /// <summary>Receives the checksum of each executed block.</summary>
     public BlockChecksums? Checksums { get; init; }
 
@@ -44,6 +48,13 @@ internal sealed record ExecutorSetup
     public required CommandTraces? Traces { get; init; }
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>Tells other threads what they need to know of the current state.</summary>
+    public void Publish()
+    {
+        HistoryBudget?.Ledger = State.HistoryLedger;
+        Height.Value = State.Height;
+    }
 
     /// <summary>Executes the next block, and records its checksum.</summary>
     public IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)

@@ -57,7 +57,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
     private IEnumerable<(string Key, string Value)> Fields() =>
     [
         ("chain", Chain), ("replicas", $"{Replicas}"), ("protocol", Protocol), ("leaders", Leaders),
-        .. ProtocolLimits.Ranges.Keys.Append("storageQuota").Append("responseQuota")
+        .. ProtocolLimits.Ranges.Keys.Append("storageQuota").Append("responseQuota").Append("historyQuota")
             .Select(key => ($"limits.{key}", $"{GenesisFile.Encode(Limits)[key] ?? "none"}")),
         ("blocks", Limits.BatchDigests ? $"{GenesisFile.BlockVersion}" : "none"),
         ("checkpoints", Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole),

@@ -75,6 +75,10 @@ internal static class EpochWarnings
             yield return "each member may store more, so check that your replica has the memory and the disk space";
         if (after.ResponseQuota != before.ResponseQuota)
             yield return OfResponseQuota(before.ResponseQuota, after.ResponseQuota);
+        if (after.HistoryQuota < (before.HistoryQuota ?? long.MaxValue))
+            yield return $"a member's commands beyond {after.HistoryQuota} bytes per hour are denied";
+        if (before.HistoryQuota < (after.HistoryQuota ?? long.MaxValue))
+            yield return "each member may add more to the history, so check that your archive has the disk space";
         if (after.MaxCommandBytes < before.MaxCommandBytes)
             yield return $"commands above {after.MaxCommandBytes} bytes are rejected";
         if (EpochRules.TakesRoomOfSalvage(current, next))

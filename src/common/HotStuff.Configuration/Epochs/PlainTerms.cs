@@ -37,6 +37,7 @@ internal static class PlainTerms
         ("limits.maxResultBytes", "bytes of results kept for retries", "the size of 64 full blocks"),
         ("limits.storageQuota", "bytes that each member may store", "no limit"),
         ("limits.responseQuota", "bytes of responses for each member", "a share of the service's limit"),
+        ("limits.historyQuota", "history bytes per member and hour", "no limit"),
         ("limits.snapshotBlocks", "blocks between snapshots", null),
         ("limits.snapshotBytes", "command bytes between snapshots", null),
         ("checkpoints", "checkpoints", GenesisFile.Whole),

@@ -140,6 +140,8 @@ internal static class GenesisFile
             json["storageQuota"] = quota;
         if (limits.ResponseQuota is { } responses)
             json["responseQuota"] = responses;
+        if (limits.HistoryQuota is { } history)
+            json["historyQuota"] = history;
         return json;
     }
 
@@ -225,6 +227,7 @@ internal static class GenesisFile
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
             StorageQuota = fields.Has("storageQuota") ? fields.Long("storageQuota", ProtocolLimits.MinStorageQuota) : null,
             ResponseQuota = fields.Has("responseQuota") ? fields.Long("responseQuota", ProtocolLimits.MinStorageQuota) : null,
+            HistoryQuota = fields.Has("historyQuota") ? fields.Long("historyQuota", ProtocolLimits.MinHistoryQuota) : null,
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
             StateMachine = terms.OptionalText("stateMachine"),

@@ -89,6 +89,11 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3: add --typed-format 3");
         if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
             throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3: add --typed-format 3");
+        if (limits is { HistoryQuota: not null, Format.MayHaveHistoryQuota: false })
+            throw new ConfigurationProblemException($"{source}: limits.historyQuota needs typed format 4: add --typed-format 4");
+        // With one quota for all, any client could lock the others out.
+        if (limits is { HistoryQuota: not null, Authorities: null })
+            throw new ConfigurationProblemException($"{source}: limits.historyQuota needs authorities, which tell the members apart");
         if (OwnersFormat.Problem(limits) is { } ambiguous)
             throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
@@ -163,7 +168,7 @@ internal static class GenesisRules
             .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
         ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
-        var size = 160 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
+        var size = 192 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
             + 4 + MachineNames.MaxLength + 3 + Digest.Size
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
@@ -201,6 +206,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"q{quota}")));
         if (genesis.Limits.ResponseQuota is { } responses)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"i{responses}")));
+        if (genesis.Limits.HistoryQuota is { } history)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"h{history}")));
         if (genesis.Limits.BatchDigests)
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)

@@ -79,9 +79,15 @@ internal sealed class KeygenCommand : HostCommand
         return MakeAll(arguments);
     }
 
-    private int MakeAll(ParseResult arguments)
+    private ChainOptions NewTerms(ParseResult arguments)
     {
         var terms = _terms.Read(arguments);
+        return terms with { Limits = _terms.Limits.ForOwners(arguments, terms.Limits) };
+    }
+
+    private int MakeAll(ParseResult arguments)
+    {
+        var terms = NewTerms(arguments);
         var replicas = CommonOptions.ReplicasOf(arguments, _replicas, terms.Protocol);
         var addresses = CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas);
         var (genesis, keys) = KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addresses);
@@ -189,7 +195,7 @@ internal sealed class KeygenCommand : HostCommand
     private CeremonyTerms Terms(ParseResult arguments, CeremonyTerms? agreed)
     {
         var terms = agreed is null
-            ? _terms.Read(arguments)
+            ? NewTerms(arguments)
             : _terms.Read(arguments, new ChainOptions { Protocol = agreed.Protocol, Leaders = agreed.Leaders, Limits = agreed.Limits });
         var name = arguments.GivenValue(_chain) ?? agreed?.Chain ?? arguments.GetRequiredValue(_chain);
         var replicas = agreed is null || arguments.IsGiven(_replicas) ? arguments.GetValue(_replicas) : agreed.Replicas;

@@ -24,7 +24,8 @@ internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
                 ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics?.RequestSeries ?? 0) }
-            : instrument.Name is NodeMetrics.StorageUsed or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit
+            : instrument.Name is NodeMetrics.StorageUsed or NodeMetrics.HistoryUsed
+                or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit
                 ? new MetricStreamConfiguration { CardinalityLimit = MaxMembers }
             : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))

@@ -18,6 +18,7 @@ internal sealed class NodeMetrics : IDisposable
     public const string ValidatorWorking = "hotstuff.validator_working";
     public const string ValidatorSlow = "hotstuff.validator_slow";
     public const string StorageUsed = "hotstuff.storage_used";
+    public const string HistoryUsed = "hotstuff.history_used";
     public const string ResponsesUsed = "hotstuff.responses_used";
     public const string ResponsesLimit = "hotstuff.responses_limit";
 
@@ -40,7 +41,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveRequests(node.Counters);
         ObserveExpiriesAndDisk(node);
         ObserveBackupAndArchive(node);
-        ObserveStorageQuota(node);
+        ObserveQuotas(node);
         ObserveResponses(node);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
@@ -224,17 +225,20 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("hotstuff.archive_free", "By", "Free space of the file system with the archive", () => DataDirectory.Free(directory));
     }
 
-    private void ObserveStorageQuota(IOperatedNode node)
+    private void ObserveQuotas(IOperatedNode node)
     {
         ReportGauge("hotstuff.storage_quota", "By", "The bytes that each member may store", report => report.Storage?.Quota);
-        _meter.CreateObservableGauge(StorageUsed, Used, "By", "The part of its storage quota that a member uses");
+        _meter.CreateObservableGauge(StorageUsed, () => Used(_report?.Storage), "By", "The part of its storage quota that a member uses");
+        ReportGauge("hotstuff.history_quota", "By", "The bytes that each member may order per hour", report => report.HistoryUsage?.Quota);
+        _meter.CreateObservableGauge(
+            HistoryUsed, () => Used(_report?.HistoryUsage), "By", "The part of its history quota that a member uses");
 
-        IEnumerable<Measurement<long>> Used()
+        IEnumerable<Measurement<long>> Used(StateMachine.StorageUsage? usage)
         {
-            if (_report?.Storage is not { } storage)
+            if (usage is null)
                 yield break;
             var names = node.Genesis.NamesIn(node.Configuration);
-            foreach (var (owner, bytes) in storage.Members)
+            foreach (var (owner, bytes) in usage.Members)
                 yield return new(bytes, _replica, new("member", names.Of(owner) ?? owner));
         }
     }

@@ -89,6 +89,7 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             // Never reached, so the workload's checks still hold, but all nodes must agree on the accounts.
             StorageQuota = world.Plan.IsTyped && Current.Limits.StorageQuota is null ? ProtocolLimits.MaxStorageQuota : null,
             ResponseQuota = world.Plan.IsTyped && Current.Limits.ResponseQuota is null ? ProtocolLimits.MaxStorageQuota : null,
+            HistoryQuota = Current.Limits is { Authorities: not null, HistoryQuota: null } ? ProtocolLimits.MaxStorageQuota : null,
         };
         return Owners.ChangeAsync("other snapshots and limits", NextEpoch.Draft(Current, limits: limits));
     }

@@ -45,6 +45,7 @@ internal sealed class MemberAssembleCommand : HostCommand
 
         var terms = _terms.Read(arguments);
         var limits = WithAuthorities(arguments, _terms.Limits.ForService(arguments, terms.Limits), members);
+        limits = _terms.Limits.ForOwners(arguments, limits);
         var offer = ChainOffer.Assemble(file, members, arguments.GetRequiredValue(_chain)!, terms.Protocol, terms.Election, limits);
         ConfigurationFile.Replace(file, offer.ToBytes());
 

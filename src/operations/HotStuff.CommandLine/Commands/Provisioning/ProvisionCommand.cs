@@ -163,6 +163,7 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)
             limits = limits with { Authorities = new ClientAuthorities([$"{authority}", .. limits.Authorities?.Keys ?? []]) };
+        limits = _terms.Limits.ForOwners(arguments, limits);
         return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms with { Limits = limits }, addressOf);
     }
 
