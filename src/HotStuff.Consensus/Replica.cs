@@ -141,6 +141,7 @@ public sealed class Replica
         ClockDifference = _clock.Difference,
         HasAbandonedCommands = Options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _pool.Mempool.Oldest,
+        UnfinishedChange = (_pool.Change.Batch ?? EpochChange.In(_tree.Root))?.Key,
         IsIdle = !_viewTimer.IsRunning && !_pacemaker.Complaining,
     };
 

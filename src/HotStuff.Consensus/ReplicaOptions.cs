@@ -141,6 +141,9 @@ public sealed record ProtocolStatus(
     /// <summary>The oldest pending batch; null if there is none.</summary>
     internal SegmentKey? OldestPending { get; init; }
 
+    /// <summary>The approved epoch change that waits for its commit, or for the epoch's end certificate; null if there is none.</summary>
+    internal SegmentKey? UnfinishedChange { get; init; }
+
     /// <summary>Whether the replica waits for nothing, so that its view cannot time out.</summary>
     internal bool IsIdle { get; init; }
 }

@@ -72,7 +72,8 @@ internal sealed class StatusReporter(
             Responses = inquiry.Responses,
         };
         var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
-        return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
+        var awaited = report.Protocol?.UnfinishedChange ?? report.Protocol?.OldestPending;
+        return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, awaited, bound) };
     }
 
     private NodeStatus Describe(StatusInquiry inquiry)
@@ -95,7 +96,7 @@ internal sealed class StatusReporter(
             IsStopping = shutdown.IsAnnounced,
             IsRemembering = inquiry.Replica?.IsRemembering ?? false,
             HighestCertified = inquiry.HighestCertified,
-            PendingCommands = inquiry.Replica?.PendingCommands ?? 0,
+            PendingCommands = (inquiry.Replica?.PendingCommands ?? 0) + (inquiry.Replica?.UnfinishedChange is null ? 0 : 1),
             Timeouts = inquiry.Replica?.Timeouts ?? 0,
             SlowMembers = inquiry.SlowMembers,
             // Removed and invited replicas are linked too, but cannot complete a quorum.

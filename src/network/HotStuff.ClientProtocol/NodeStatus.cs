@@ -57,7 +57,7 @@ public sealed record NodeStatus
     /// <summary>The other validators of the replica's epoch that are connected and authenticated.</summary>
     public int PeersProven { get; init; }
 
-    /// <summary>Commands awaiting execution.</summary>
+    /// <summary>Commands awaiting execution. An approved epoch change counts as one until its epoch begins.</summary>
     public long PendingCommands { get; init; }
 
     /// <summary>Views that a quorum timed out since start.</summary>

@@ -24,4 +24,8 @@ internal enum ReplicaCondition
     WrongClock = 15,
     Behind = 16,
     Stalled = 17,
+    InSalvage = 18,
+
+    /// <summary>The caller has seen the replica wait, but not for long enough to call it <see cref="Stalled"/>.</summary>
+    NoProgress = 19,
 }

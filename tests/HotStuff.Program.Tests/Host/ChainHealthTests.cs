@@ -36,7 +36,7 @@ public sealed class ChainHealthTests
 
     [Fact]
     public void Every_problem_halts_the_chain_if_more_than_f_report_it_and_none_does_if_f_report_it() =>
-        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Unreported, Ready, NoAnswer]).Append((ReplicaCondition)999), problem =>
+        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Unreported, Ready, NoAnswer, NoProgress]).Append((ReplicaCondition)999), problem =>
         {
             Assert.StartsWith("the chain is halted", Of(Good, Good, Says(problem), Says(problem)).Failure(), StringComparison.Ordinal);
             Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, Says(problem)).Verdict);
@@ -72,6 +72,33 @@ public sealed class ChainHealthTests
             return ChainHealth.ConditionOf(health.Chain.Replicas[3], health.Chain);
         }
     }
+
+    [Fact]
+    public void Replicas_in_the_views_of_a_salvage_are_reported_although_they_claim_to_be_ready()
+    {
+        var skipped = new StatusReply(Good) { View = (ulong)Salvage.FirstView.Previous.Number };
+
+        Assert.Equal(ChainVerdict.Halted, Of(Good, Good, skipped, skipped).Verdict);
+        Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, skipped).Verdict);
+        Assert.StartsWith("  r3 (gamma): following a salvage", Of(Good, Good, Good, skipped).Lines().Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Replicas_with_work_are_healthy_only_once_they_make_progress_and_no_liar_turns_their_wait_into_a_halt() => Assert.All(
+        (StatusReply[])[new(Good) { PendingCommands = 1 }, new(Good) { CommittedHeight = 9 }, new(Good) { Epoch = 1 }],
+        busy =>
+        {
+            var first = Of(busy, busy, busy, busy).Chain;
+            var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(1) })] };
+
+            Assert.True(Since(first) is { Verdict: ChainVerdict.Unknown, MayImprove: true });
+            Assert.StartsWith("the chain makes no progress", Since(first).Failure(), StringComparison.Ordinal);
+            Assert.True(Since(later) is { Verdict: ChainVerdict.Healthy, MayImprove: false });
+            Assert.Equal(ChainVerdict.Degraded, Since(Of(Good, Good, Good, busy).Chain).Verdict);
+            Assert.Equal(ChainVerdict.Unknown, Since(Of(busy, busy, busy, Says(Stalled)).Chain).Verdict);
+
+            ChainHealth Since(ChainStatus now) => new(now, Names, first);
+        });
 
     [Theory]
     [InlineData("0.4.0-alpha.0.12+1a2b3c4", true)]

@@ -205,14 +205,14 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         // The gate has applied this rule only if the connection was already authenticated.
         if (_peers.Find(message.From)!.IsObserver && !ObserverNodeGate.Allows(frame.Manifest, frame.Size))
             return default;
-        // Some messages name a sender without proof, so the connection decides.
-        if (message is ProtocolMessage protocol && protocol.Message.Epoch == _setup.Epoch
+        var outcome = Checked(message, frame);
+        // Some messages name a sender without proof, so the connection decides. A peer in another history sends only invalid ones.
+        if (message is ProtocolMessage protocol && protocol.Message.Epoch == _setup.Epoch && outcome.Refusal is null
             && (frame.Source is null || frame.Source.Peer == message.From))
         {
             _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
         }
 
-        var outcome = Checked(message, frame);
         if (outcome.Refusal is Refusal.BadSignature)
             frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;

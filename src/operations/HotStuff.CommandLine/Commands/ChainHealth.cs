@@ -11,22 +11,24 @@ internal enum ChainVerdict
     Degraded,
     Halted,
 
-    /// <summary>Too few validators answer, and none reports a problem, so the fault may be in the caller's network.</summary>
+    /// <summary>Too few validators answer or make progress, but none reports a problem. The network may be slow.</summary>
     Unknown,
 }
 
 /// <summary>A chain's health, from the answers of its validators.</summary>
 /// <remarks>
 /// An answer counts only for its sender, so f liars leave a quorum ready. They cannot make up a quorum either: it includes an honest
-/// replica, which is not ready while it hears from too few peers, or while its commands are not committed.
+/// replica, which is not ready while it hears from too few peers, or while its commands are not committed. A replica needs half a
+/// minute to be sure of that, so one with work must also show progress since the <paramref name="earlier"/> answers.
 /// </remarks>
-internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
+internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStatus? earlier = null)
 {
     private readonly Committee _committee = chain.Configuration.Committee;
 
     private readonly List<(ReplicaId Replica, ReplicaCondition Condition)> _faults =
     [
-        .. chain.Configuration.Validators.Zip(chain.Replicas, (one, status) => (one.Replica, Condition: ConditionOf(status, chain)))
+        .. chain.Configuration.Validators
+            .Zip(chain.Replicas, (one, status) => (one.Replica, Condition: Observe(status, chain, earlier)))
             .Where(one => one.Condition != Ready),
     ];
 
@@ -36,11 +38,16 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
 
     public ChainVerdict Verdict => _faults.Count == 0 ? ChainVerdict.Healthy
         : ReadyCount >= _committee.Quorum ? ChainVerdict.Degraded
-        : _faults.TrueForAll(fault => fault.Condition == NoAnswer) ? ChainVerdict.Unknown
+        : ReadyCount + WaitingCount >= _committee.Quorum ? ChainVerdict.Unknown
+        : _faults.TrueForAll(fault => fault.Condition is NoAnswer or NoProgress) ? ChainVerdict.Unknown
         : ChainVerdict.Halted;
 
-    /// <summary>Whether the halt may end by itself within seconds, because replicas have just started.</summary>
-    public bool IsStarting => Verdict == ChainVerdict.Halted && _faults.Exists(fault => fault.Condition is Starting or Recovering);
+    /// <summary>Whether the verdict may improve by itself within seconds.</summary>
+    public bool MayImprove => Verdict == ChainVerdict.Halted
+        ? _faults.Exists(fault => fault.Condition is Starting or Recovering or InSalvage)
+        : WaitingCount > 0;
+
+    private int WaitingCount => _faults.Count(fault => fault.Condition == NoProgress);
 
     private int ReadyCount => _committee.Size - _faults.Count;
 
@@ -51,12 +58,16 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
         { IsStopping: true } => Stopping,
         _ when status.Epoch < chain.Configuration.Epoch => NotInEpoch,
         { DivergedAt: not null } => Diverged,
+        { Condition: Ready or Unreported, Floor: null } when Cluster.Readiness.IsInSalvage(status) => InSalvage,
         { Condition: not Unreported } => status.Condition,
         { IsValidator: true } when status.PeersProven < chain.Configuration.Committee.Quorum - 1 => TooFewPeers,
         { IsRemembering: true } => Recovering,
         { Floor: { } floor } => floor >= Salvage.FirstView ? AwaitsSalvage : LostVotes,
         _ => status.Committed.Number - status.Executed.Number > Cluster.Readiness.MaxLag ? Behind : Ready,
     };
+
+    /// <summary>The condition of a validator or observer, including a lack of progress.</summary>
+    public ReplicaCondition Observe(NodeStatus? status) => Observe(status, chain, earlier);
 
     /// <summary>Whether f+1 other validators find a member slow, so that an honest one does.</summary>
     public bool IsSlow(ReplicaId member) =>
@@ -65,8 +76,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
     /// <summary>The verdict, and a line for each kind of fault.</summary>
     public IEnumerable<string> Lines()
     {
-        yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {(Verdict == ChainVerdict.Unknown ? "answer" : "are ready")}, "
-            + $"and a commit needs {_committee.Quorum}.";
+        var verb = Verdict == ChainVerdict.Unknown && WaitingCount == 0 ? "answer" : "are ready";
+        yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {verb}, and a commit needs {_committee.Quorum}.";
         foreach (var same in _faults.GroupBy(fault => fault.Condition, fault => fault.Replica))
             yield return $"  {names.Labels(same)}: {Describe(same.Key)}";
         if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)
@@ -88,6 +99,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
         var unanswered = _faults.Count(fault => fault.Condition == NoAnswer);
         return Verdict == ChainVerdict.Halted ? $"the chain is halted: see {Advice()}"
             : unanswered > 0 ? $"{unanswered} of {_committee.Size} replicas do not answer {CurrentReplicas.InTime}"
+            : Verdict == ChainVerdict.Unknown ? $"the chain makes no progress: if that lasts, see {Advice()}"
             : null;
     }
 
@@ -95,6 +107,16 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
     private string Advice() => _faults.Count(fault => fault.Condition == AwaitsSalvage) >= _committee.OneHonest
         ? "\"Restore a lost chain\" in docs/operate/backup.md"
         : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
+
+    private static ReplicaCondition Observe(NodeStatus? status, ChainStatus now, ChainStatus? earlier)
+    {
+        var before = earlier?.Replicas.FirstOrDefault(one => one?.Replica == status?.Replica);
+        var isStuck = HasWork(status) && HasWork(before) && (status!.Epoch, status.Executed) == (before!.Epoch, before.Executed);
+        return ConditionOf(status, now) is var own && own == Ready && isStuck ? NoProgress : own;
+
+        bool HasWork(NodeStatus? one) =>
+            one is not null && (one.PendingCommands > 0 || one.Committed > one.Executed || one.Epoch > now.Configuration.Epoch);
+    }
 
     private static string Describe(ReplicaCondition condition) => condition switch
     {
@@ -113,6 +135,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names)
         WrongClock => "the clock differs from those of the others",
         Behind => "catching up",
         Stalled => "commands are waiting, and nothing is committed",
+        InSalvage => "following a salvage, and ordering no commands until its epoch begins",
+        NoProgress => "work is waiting, and no block was executed during this check",
         _ => "not ready",
     };
 }

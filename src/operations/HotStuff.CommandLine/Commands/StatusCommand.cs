@@ -9,7 +9,7 @@ namespace HotStuff.CommandLine;
 internal sealed class StatusCommand : HostCommand
 {
     // Longer than the default of hotstuff.recovery-timeout.
-    private static readonly TimeSpan StartBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WatchBound = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly CurrentReplicas _current = new() { AsksObservers = true };
@@ -44,11 +44,16 @@ internal sealed class StatusCommand : HostCommand
     private static async Task<ChainHealth> AskAsync(ClientOptions options, CancellationToken cancellationToken)
     {
         var began = options.TimeProvider.GetTimestamp();
+        ChainStatus? first = null;
         while (true)
         {
             var chain = await CurrentReplicas.AskAsync(options, includeEvidence: false, cancellationToken);
-            var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration));
-            if (!health.IsStarting || options.TimeProvider.GetElapsedTime(began) >= StartBound)
+            var isOver = options.TimeProvider.GetElapsedTime(began) >= WatchBound;
+            // If a replica's silence has taken all the time, one round of answers says nothing about progress.
+            if (!isOver)
+                first ??= chain;
+            var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration), first);
+            if (!health.MayImprove || isOver)
                 return health;
             await Task.Delay(PollInterval, options.TimeProvider, cancellationToken);
         }
@@ -74,7 +79,7 @@ internal sealed class StatusCommand : HostCommand
         Rules = status?.RulesVersion,
         Observer = isObserver,
         Member = health.Names.Of(validator.Replica),
-        Condition = JsonNamingPolicy.SnakeCaseLower.ConvertName(ChainHealth.ConditionOf(status, health.Chain).ToString()),
+        Condition = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Observe(status).ToString()),
         Slow = !isObserver && health.IsSlow(validator.Replica),
         // The file is an array, which has no other place for it.
         Verdict = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Verdict.ToString()),

@@ -91,6 +91,11 @@ public sealed class CryptoActorTests : ActorTests
         actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = new(1) } });
         Assert.True(_counters.Peers.IsSilent(peer, peers: 3, time));
 
+        var vote = Validators.Vote(1, _block);
+        var invalid = Encoded(vote with { Share = new SignatureShare(peer, vote.Share.Signature) });
+        actor.Tell(new InboundFrame(invalid.Manifest, invalid.Bytes) { Source = new RecordedSource { Peer = peer } });
+        Assert.True(_counters.Peers.IsSilent(peer, peers: 3, time));
+
         actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = peer } });
         Assert.False(_counters.Peers.IsSilent(peer, peers: 3, time));
     }
