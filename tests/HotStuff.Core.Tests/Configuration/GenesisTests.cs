@@ -67,6 +67,22 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
+    public void A_history_quota_is_part_of_the_chain_id_and_needs_authorities_and_typed_format_4()
+    {
+        var limits = ChainOptions.Default.Limits with { Authorities = new([_genesis.Validators[0].IdentityKey]), HistoryQuota = 1L << 50 };
+        With(limits).Save(FilePath);
+
+        Assert.Equal(1L << 50, Genesis.Load(FilePath).Limits.HistoryQuota);
+        Assert.NotEqual(With(limits).ChainId, With(limits with { HistoryQuota = 1L << 40 }).ChainId);
+        Assert.All(
+            [limits with { HistoryQuota = 1000 }, limits with { TypedFormat = 3 }, limits with { Authorities = null }],
+            invalid => Assert.Throws<ConfigurationProblemException>(() => With(invalid)));
+
+        Genesis With(ProtocolLimits terms) => Genesis.Create(
+            _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures, terms, _genesis.Validators, _genesis.Commitments);
+    }
+
+    [Fact]
     public void A_response_quota_is_part_of_the_chain_id_and_needs_typed_format_3()
     {
         With(1L << 50).Save(FilePath);

@@ -264,6 +264,30 @@ public class ClientRightsTests
         Assert.Equal(RightsOutcome.Allowed, Check(Use(Grant(ClientRights.Write, expiry: Now.AddDays(3))), Put("a")).Outcome);
     }
 
+    [Fact]
+    public void The_history_quota_counts_each_batch_of_a_valid_grant_once_and_survives_a_snapshot()
+    {
+        var limits = Limits with { HistoryQuota = 1 << 20 };
+        var (state, grant) = (StateUnder(limits), Grant(ClientRights.Administer));
+        var (first, denied, second) = (Make.Segment(1, 1, Use(grant)), Make.Segment(1, 2, Put("a")), Make.Segment(2, 1, Use(grant, session: 2)));
+        CommandSegment[] free =
+        [
+            denied, Make.Segment(1, 1_000_000, Put("a")), Make.Segment(3, 1, Put("a")),
+            Make.Segment(1, 3, RightsCommand.Revoke(Alice)), Make.Segment(2, 2, Put("a")),
+        ];
+
+        state.Execute(At(Now, [first, denied, second, .. free]));
+        var (snapshot, restored) = (new ArrayBufferWriter<byte>(), StateUnder(limits));
+        state.Snapshot(snapshot);
+        restored.Restore(snapshot.WrittenSpan, Make.Chain);
+
+        Assert.Equal([0, 1, 2], Enumerable.Range(0, 8).Where(batch => state.HistoryPayerOf(batch) == grant.Owner));
+        Assert.Equal(
+            first.Encoded.Length + denied.Encoded.Length + second.Encoded.Length + (3 * HistoryLedger.BlockOverhead / 8),
+            restored.HistoryLedger!.UsedBy(grant.Owner, Now));
+        Assert.Equal(state.Digest(), restored.Digest());
+    }
+
     private RightsVerdict Check(params byte[][] commands) => _state.CheckRights(Make.Segment(1, _sequence + 1, commands))!;
 
     private static ReplicatedState StateUnder(ProtocolLimits limits, TimeProvider? clock = null) =>

@@ -16,6 +16,7 @@ public sealed partial class MetricsTests
         var served = await server.Client.GetStringAsync("/metrics");
 
         Assert.Matches("hotstuff_storage_used_bytes{[^}]*member=\"all\"[^}]*} 81000", served);
+        Assert.Matches("hotstuff_history_used_bytes{[^}]*member=\"all\"[^}]*} 5000", served);
         Assert.Matches("hotstuff_storage_quota_bytes{[^}]*} 100000", served);
         Assert.Matches("hotstuff_responses_used_bytes{[^}]*commands=\"withId\"[^}]*} 700", served);
         Assert.Matches("hotstuff_responses_limit_bytes{[^}]*commands=\"withId\"[^}]*} 900", served);

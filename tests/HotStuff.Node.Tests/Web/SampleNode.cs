@@ -43,6 +43,7 @@ internal static class SampleNode
             new Holdings(3, 5, 512, 6, 0))
         {
             Storage = new(100_000, [new("all", 81_000)]),
+            HistoryUsage = new(2_000_000, [new("all", 5_000)]),
             Responses = [new("all", "withId", Used: 700, Limit: 900)],
             Protocol = new ProtocolStatus(
                 new View(12),

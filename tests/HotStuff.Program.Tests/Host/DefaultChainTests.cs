@@ -57,6 +57,24 @@ public sealed class DefaultChainTests : IDisposable
         Assert.Contains("storage: 180Gi", lines);
     }
 
+    [Theory]
+    [InlineData(8L << 30)]
+    [InlineData(1L << 30, "--history-quota", "1GiB")]
+    [InlineData(null, "--history-quota", "none")]
+    [InlineData(null, "--typed-format", "3")]
+    public async Task A_chain_of_several_owners_gets_a_history_quota(long? quota, params string[] options)
+    {
+        await RunAsync("member", "create", "alpha", "--host", "a", "--out", _directory.File("a"));
+        await RunAsync("member", "create", "beta", "--host", "b", "--out", _directory.File("b"));
+        string[] members = [_directory.File("a/alpha.member.json"), _directory.File("b/beta.member.json")];
+
+        await RunAsync(["member", "assemble", .. members, "--chain", "test", "--out", _directory.File("genesis.json"), .. options]);
+        var assembled = TermsIn("genesis.json").Limits;
+        await RunAsync(["keygen", "--authorities", string.Join(',', assembled.Authorities!.Keys), "--out", _directory.File("out"), .. options]);
+
+        Assert.Equal((quota, quota), (assembled.HistoryQuota, TermsIn("out/genesis.json").Limits.HistoryQuota));
+    }
+
     [Fact]
     public async Task Members_assemble_the_default_chain()
     {

@@ -22,6 +22,21 @@ public sealed class ReadinessTests
     }
 
     [Fact]
+    public async Task An_epoch_change_is_pending_work_until_its_epoch_begins()
+    {
+        await using var nodes = new TestNodes(2);
+        var (node, other) = (await nodes.StartAsync(0), await nodes.StartAsync(1));
+        var next = nodes.Draft(node.Configuration, TestNodes.Limits with { MaxSessions = 7 });
+        other.Pause();
+
+        await Eventually.Holds(() => node.Propose(next) is null);
+
+        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).Status.PendingCommands == 1);
+        other.Resume();
+        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).Status is { PendingCommands: 0, Epoch.Number: 1 });
+    }
+
+    [Fact]
     public async Task An_invited_replica_does_not_complete_a_quorum()
     {
         await using var nodes = new TestNodes(2);

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -186,6 +187,90 @@ public sealed class RightsTests : IDisposable
 
         async Task<long> ExecutedAsync() => (await nodes.StatusAsync())[0]!.CommandsExecuted;
     }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_member_beyond_its_history_quota_can_only_read_and_revoke_until_an_epoch_raises_the_quota()
+    {
+        const string UsedUp = "the client's member has used up its history quota";
+        await using var nodes = await StartAsync(WithHistoryQuota);
+        var stolen = Grant(nodes, "thief", "");
+        var put = KeyValueCommand.Put("a"u8, new byte[60_000]);
+        await using var thief = await ConnectAsync(stolen);
+        for (var i = 0; i < 16; i++)
+            await thief.SubmitAsync(put).Soon();
+        await thief.SubmitAsync(KeyValueCommand.Put("b"u8, new byte[200_000])).Soon();
+
+        await ChangeQuotaAsync(ProtocolLimits.MinHistoryQuota + 1);
+        await using var colleague = await ConnectAsync(Grant(nodes, "colleague", ""));
+        await AssertDeniedAsync(colleague.SubmitAsync(put).Soon(), UsedUp, mayRun: true);
+        await colleague.QueryAsync(KeyValueCommand.Get("a"u8)).Soon();
+        await using var other = await ConnectAsync(Grant(nodes, "other", "", by: _next));
+        await other.SubmitAsync(put).Soon();
+        await using var admin = await ConnectAsync(Grant(nodes, "admin", "", rights: ClientRights.Administer));
+        await admin.SubmitAsync(RightsCommand.Revoke(stolen.Grant.ClientKey.Span)).Soon();
+
+        await ChangeQuotaAsync(1 << 30);
+        await colleague.SubmitAsync(put).Soon();
+
+        Task<HotStuffClient> ConnectAsync(ClientCredentials own) => HotStuffClient.ConnectAsync(nodes.ClientOptions with { Credentials = own });
+
+        async Task ChangeQuotaAsync(long quota)
+        {
+            var current = nodes.Nodes[0].Configuration;
+            Assert.Null(nodes.Nodes[0].Propose(nodes.Draft(current, current.Limits with { HistoryQuota = quota })));
+            foreach (var node in nodes.Nodes.Values)
+                await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage?.Quota == quota);
+        }
+    }
+
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Under_a_history_quota_a_replica_takes_only_an_allowance_of_unknown_batches_from_a_peer(bool isSetLater)
+    {
+        await using var nodes = await StartAsync(isSetLater ? WithHistoryQuota with { HistoryQuota = null } : WithHistoryQuota);
+        IOperatedNode node = nodes.Nodes[0];
+        if (isSetLater)
+            await Eventually.Holds(() => node.Propose(nodes.Draft(node.Configuration, WithHistoryQuota)) is null);
+        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage is not null);
+        using var session = ClientSigner.CreateIn(node.Configuration, Height.Genesis);
+        var batches = Enumerable.Range(1, 30)
+            .Select(i => CommandSegment.Create(nodes.Genesis.ChainId, session, i, new Height(1000), [new byte[200_000]]));
+        nodes.Nodes[1].Pause();
+        nodes.Nodes[2].Pause();
+
+        node.ConsensusSystem.ActorSelection("/user/consensus").Tell(
+            new ClientEvent(new ReplicaEvent.CommandsArrived([.. batches], PassedOn: true) { ForwardedBy = new(3) }), ActorRefs.NoSender);
+
+        var pending = 0L;
+        await Eventually.Holds(async () => (pending = (await node.ReportAsync(false, default)).Status.PendingCommands) > 0);
+        Assert.Equal(11, pending);
+    }
+
+    [Fact]
+    public void Writers_cannot_use_up_the_reserve_with_which_administrators_revoke_them()
+    {
+        var reserve = new RightsReserve(new ManualTime());
+
+        Assert.Equal([128, 128, 128, 128, 0], Enumerable.Range(0, 5).Select(key => Spend((byte)key, ClientRights.Write)).ToList());
+        Assert.Equal(128, Spend(9, ClientRights.Administer));
+
+        int Spend(byte key, ClientRights rights)
+        {
+            var grant = ClientGrant.Create(
+                default, _authority.PublicKey.Span, [key, .. new byte[31]], "a", rights, "", DateTimeOffset.UnixEpoch, text => _authority.Sign(text));
+            return Enumerable.Range(0, 200).Count(_ => reserve.TrySpend(grant, 0));
+        }
+    }
+
+    private ProtocolLimits WithHistoryQuota => ChainOptions.Default.Limits with
+    {
+        Authorities = new ClientAuthorities([_authority.ToString(), _next.ToString()]),
+        MaxCommandBytes = 256 * 1024,
+        HistoryQuota = ProtocolLimits.MinHistoryQuota,
+    };
 
     private static async Task AssertDeniedAsync(Task request, string reason, bool mayRun = false)
     {
