@@ -26,6 +26,10 @@ public sealed class HostileMemberTests
         Scenario.Of(Tactics.Guests | Tactics.Notices, LifeEvent.Replacement).HoldsWith("guests drafted", "hostile notices", "admissions");
 
     [Fact]
+    public void No_handover_keeps_the_approvals_that_a_member_has_invented() =>
+        Scenario.Of(Tactics.Padding, LifeEvent.KeyRotation).HoldsWith("padded changes");
+
+    [Fact]
     public void A_removed_member_that_keeps_running_gets_no_later_block_or_digest() =>
         Scenario.Of(Tactics.Notices, LifeEvent.Replacement, LifeEvent.Backup).HoldsWith("faulty replicas removed");
 

@@ -49,6 +49,7 @@ internal sealed class CommittedChain(NodeWorld world)
             return;
         }
 
+        RequireNoPadding(block);
         Strangers.Committed(block);
         world.Totals.Committed(block);
         world.Pace.Committed(block);
@@ -57,6 +58,19 @@ internal sealed class CommittedChain(NodeWorld world)
             world.Note($"{node.Id} is the first to commit height {block.Height.Number}, with {block.CommandCount} commands");
         Height = block.Height > Height ? block.Height : Height;
         LastCommands = block.IsEmpty || block.Height < LastCommands ? LastCommands : block.Height;
+    }
+
+    /// <summary>A committed change becomes the handover, which receipts and genesis files carry. Each key may approve it once.</summary>
+    private void RequireNoPadding(Block block)
+    {
+        if (!world.Plan.Tactics.HasFlag(Tactics.Padding) || EpochChange.In(block) is not { } change)
+            return;
+        var next = NextEpoch.TryRead(change)!;
+        var keys = new[] { world.Operator.Epochs[(int)block.Epoch.Number], next.Configuration }
+            .SelectMany(epoch => next.ApprovedBy(epoch).Select(signer => epoch.Find(signer)!.IdentityKey))
+            .ToHashSet(StringComparer.Ordinal);
+        if (next.Approvals.Length > keys.Count)
+            world.Fail(Checks.Bounded, $"the end of epoch {block.Epoch.Number} has {next.Approvals.Length} approvals of {keys.Count} keys");
     }
 
     /// <summary>Forgets the blocks after a backup, which all replicas have lost.</summary>

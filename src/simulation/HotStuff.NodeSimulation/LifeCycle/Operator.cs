@@ -170,6 +170,8 @@ internal sealed class Operator
         var epoch = next.Configuration.Epoch;
         _world.Note($"the operators propose epoch {epoch.Number}: {what}");
         _epochs.Add(next.Configuration);
+        if (_world.Member is { } submitter && _world.Plan.Tactics.HasFlag(Tactics.Padding))
+            await submitter.Drafts.SubmitPaddedAsync(next, _epochs[^2].Limits);
         var submission = new EpochSubmission(_world.OptionsOf(_process), next, AnswerBound);
         EpochOutcome outcome;
         while ((outcome = await submission.ProposeAsync(TimeSpan.Zero, CancellationToken.None)).Stage != EpochStage.AlreadyBegun)

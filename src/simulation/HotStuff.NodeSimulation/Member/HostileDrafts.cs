@@ -1,4 +1,6 @@
+using Akka.Actor;
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.Configuration;
 
 namespace HotStuff.NodeSimulation;
@@ -47,6 +49,24 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
 
         int Extreme(string name) => Dice.Chance(500) ? ProtocolLimits.Ranges[name].Min : ProtocolLimits.Ranges[name].Max;
     }
+
+    /// <summary>Submits an approved change with more approvals, from the member's replica and then as a client.</summary>
+    public Task SubmitPaddedAsync(NextEpoch approved, ProtocolLimits limits) => process.Run(async () =>
+    {
+        var invented = approved.Approvals.Select(approval => approval with { Signature = new Signature(process.RandomBytes(64)) });
+        var padded = new NextEpoch(approved.Configuration, [.. approved.Approvals, .. invented, approved.Approvals[0]]);
+        node.WithPeers(peers =>
+        {
+            foreach (var link in peers.Links.Where(link => link.IsUp))
+            {
+                foreach (var frame in WireEncoder.Encode(new PassOn(link.Own, node.Id, [padded.ToChange(limits)]), limits))
+                    link.Target.Tell(frame, ActorRefs.NoSender);
+                world.Count("padded changes");
+            }
+        });
+        await process.Delay(AnswerBound);
+        await HotStuffClient.ProposeEpochAsync(world.OptionsOf(process), padded, AnswerBound);
+    });
 
     /// <summary>The member's version of a salvage that the owners want; null if they notice the difference.</summary>
     public NextEpoch? Redraft(NextEpoch wanted)

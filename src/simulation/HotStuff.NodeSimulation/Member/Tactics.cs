@@ -33,5 +33,9 @@ internal enum Tactics
     /// <summary>On a chain with authorities, tries a <see cref="NodeSimulation.Takeover"/> with every epoch.</summary>
     Takeover = 256,
 
+    /// <summary>All that a seed may choose.</summary>
     All = 511,
+
+    /// <summary>Adds invented and repeated approvals to each approved change, and submits it first. Only scenarios choose this.</summary>
+    Padding = 512,
 }
