@@ -64,8 +64,8 @@ public sealed class DefaultChainTests : IDisposable
     [InlineData(null, "--typed-format", "3")]
     public async Task A_chain_of_several_owners_gets_a_history_quota(long? quota, params string[] options)
     {
-        await RunAsync("member", "create", "alpha", "--host", "a", "--out", _directory.File("a"));
-        await RunAsync("member", "create", "beta", "--host", "b", "--out", _directory.File("b"));
+        await RunAsync("member", "create", "alpha", "--host", "a", "--authority", "--out", _directory.File("a"));
+        await RunAsync("member", "create", "beta", "--host", "b", "--authority", "--out", _directory.File("b"));
         string[] members = [_directory.File("a/alpha.member.json"), _directory.File("b/beta.member.json")];
 
         await RunAsync(["member", "assemble", .. members, "--chain", "test", "--out", _directory.File("genesis.json"), .. options]);

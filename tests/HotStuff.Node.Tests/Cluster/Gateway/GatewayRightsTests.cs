@@ -126,8 +126,10 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     {
         _accounts.SetBatches(new Payer("rival"), waiting: 0, inFlight: 1);
         _time.Advance(TimeSpan.FromSeconds(5));
-        Assert.True(_accounts.HasCredit(new Payer("alpha")));
-        _accounts.ChargeAdmission(new Payer("alpha"), 10);
+        var grant = ClientGrant.Create(
+            default, new byte[32], new byte[32], "alpha", ClientRights.Read, "", DateTimeOffset.UnixEpoch, _ => new Signature(new byte[64]));
+        Assert.True(_accounts.HasCredit(new Payer(grant.Owner)));
+        _accounts.ChargeAdmission(new Payer(grant.Owner), 10);
         await _client.SendAsync(FrameType.QueryRequest, new QueryRequest());
         var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
 
@@ -135,7 +137,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         {
             await _client.SendAsync(Batch(sequence, bytes: 1));
             var batch = _executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment;
-            _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new(RightsOutcome.Allowed, batch.BodyDigest) { Owner = "alpha" }));
+            _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new(RightsOutcome.Allowed, batch.BodyDigest) { Grant = grant }));
         }
 
         AwaitGateway();
