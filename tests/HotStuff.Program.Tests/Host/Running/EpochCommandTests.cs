@@ -181,6 +181,7 @@ public sealed class EpochCommandTests
             await Eventually.Holds(() => File.Exists(cluster.File("replica-0.key.epoch-0")));
             (await cluster.RunAsync("down")).Succeeded();
             Directory.Delete(cluster.File("data/replica-0"), recursive: true);
+            File.Delete(Assert.Single(Directory.GetFiles(cluster.File("."), "*.epochs")));
             Assert.Contains("--epoch", (await cluster.RunAsync("up")).FailedWith(1), StringComparison.Ordinal);
 
             Assert.StartsWith("r0 started", (await cluster.RunAsync("up", "--epoch", file)).Succeeded(), StringComparison.Ordinal);
