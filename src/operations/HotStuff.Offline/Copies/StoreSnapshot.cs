@@ -11,8 +11,9 @@ internal sealed class StoreSnapshot(
 {
     public override IEnumerable<FileRecord> ReadAll() => ReadChunks().Concat(IsPaged() ? ReadPages() : []);
 
-    protected override IEnumerable<FileRecord> ReadChunks() => Enumerable.Range(0, Manifest.Chunks.Length).Select(index =>
-        new FileRecord(RecordKind.Chunk, snapshots.ReadChunk(Manifest.Digest, index) ?? throw Altered($"chunk {index} is invalid"), 0, 0));
+    protected override IEnumerable<FileRecord> ReadChunks() => Enumerable.Range(0, Manifest.Chunks.Length)
+        .Select(index => snapshots.ReadChunkOrThrow(Manifest.Digest, index) ?? throw Altered($"chunk {index} is invalid"))
+        .Select(chunk => new FileRecord(RecordKind.Chunk, chunk, 0, 0));
 
     protected override StoreException Altered(string how) => new($"the checkpoint at height {Manifest.Height.Number} is damaged: {how}");
 

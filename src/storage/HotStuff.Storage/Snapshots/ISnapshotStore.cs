@@ -40,6 +40,9 @@ public interface ISnapshotStore
     /// <summary>Reads a chunk; null if absent, unreadable or corrupt. Corruption deletes the snapshot.</summary>
     byte[]? ReadChunk(Digest snapshot, int chunk);
 
+    /// <summary>Like <see cref="ReadChunk"/>, but throws an error of the file system, which says nothing about the chunk.</summary>
+    internal byte[]? ReadChunkOrThrow(Digest snapshot, int chunk) => ReadChunk(snapshot, chunk);
+
     /// <summary>Reads and verifies all chunks; null as for <see cref="ReadChunk"/>.</summary>
     byte[]? ReadAll(Digest snapshot);
 

@@ -68,15 +68,23 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
 
     public byte[]? ReadChunk(Digest snapshot, int chunk)
     {
+        try
+        {
+            return ReadChunkOrThrow(snapshot, chunk);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The snapshot stays, because errors such as descriptor exhaustion are transient.
+            return null;
+        }
+    }
+
+    public byte[]? ReadChunkOrThrow(Digest snapshot, int chunk)
+    {
         if (Find(snapshot) is not { Manifest: var manifest } || (uint)chunk >= (uint)manifest.Chunks.Length)
             return null;
         var bytes = new byte[manifest.LengthOf(chunk)];
-        return Read(manifest, manifest.StartOf(chunk), bytes) switch
-        {
-            true when manifest.IsChunk(chunk, bytes) => bytes,
-            null => null,
-            _ => Forget(manifest),
-        };
+        return Read(manifest, manifest.StartOf(chunk), bytes) && manifest.IsChunk(chunk, bytes) ? bytes : Forget(manifest);
     }
 
     public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
@@ -176,8 +184,8 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             DurableFile.Flush(file);
     }
 
-    /// <summary>Returns false for missing bytes, and null for transient errors such as descriptor exhaustion.</summary>
-    private bool? Read(SnapshotManifest manifest, long start, Span<byte> bytes)
+    /// <summary>Returns false for missing bytes.</summary>
+    private bool Read(SnapshotManifest manifest, long start, Span<byte> bytes)
     {
         try
         {
@@ -195,10 +203,6 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         catch (FileNotFoundException)
         {
             return false;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
         }
     }
 

@@ -140,6 +140,22 @@ public sealed class RestorePlanTests : IDisposable
             Assert.Throws<StoreException>(() => ChainCopy.Read("newest", copy => copy.Try(() => throw failure))).Message));
     }
 
+    [Fact]
+    public void A_snapshot_file_that_cannot_be_opened_is_not_taken_for_damage_in_a_copy()
+    {
+        using var files = new SnapshotFiles(_files.Path, Chain.Genesis.ChainId, flushes: false);
+        var contents = new System.Buffers.ReadOnlySequence<byte>(new byte[100]);
+        var manifest = files.Write(SnapshotManifest.Of(Blocks[0], contents, Chain.Genesis.Limits.SnapshotChunkBytes), contents).Manifest;
+        var snapshot = new StoreSnapshot(files, disk: null!, checkpoint: null!, manifest, new KnownEpochs(Chain.Genesis, []));
+        // Even root is denied access to a directory as a file.
+        var data = Assert.Single(Directory.GetFiles(_files.Path, "*.data"));
+        File.Delete(data);
+        Directory.CreateDirectory(data);
+
+        Assert.Null(files.ReadChunk(manifest.Digest, 0));
+        Assert.True(Assert.Throws<StoreException>(() => ChainCopy.Read("newest", copy => copy.Add(snapshot))).IsLocal);
+    }
+
     [Theory]
     [InlineData(-5)] // The record's kind.
     [InlineData(-3)] // Its length, which then reaches beyond the end of the file.
