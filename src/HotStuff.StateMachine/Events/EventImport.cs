@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace HotStuff.StateMachine.Events;
 
 /// <summary>Fills a space with the events of another journal, in their order and with their timestamps.</summary>
@@ -8,15 +6,15 @@ internal sealed class EventImport(Space space)
 {
     private readonly EventLog _log = new(space);
 
-    public EventStatus Append(WireReader request, long height)
+    public EventStatus Append(WireReader request, in CommandContext context)
     {
-        var digest = SHA256.HashData(request.Rest.Span).AsSpan(0, 16);
+        var (digest, height) = (WriteDigest.Of(request, context), context.Height.Number);
         var (offset, blob) = (request.Number(), Blob.Read(request, EventLimits.WriteBytes));
         if (!request.IsComplete)
             return EventStatus.Malformed;
         var (previous, uploads) = (space.Read(EntryKind.Import), new Uploads(space));
         var imported = previous.Number();
-        if (previous.Rest.Span.SequenceEqual(digest))
+        if (WriteDigest.Matches(digest, previous.Rest))
             return space.Repeat();
         if (offset != imported || HasEnded())
             return EventStatus.Conflict;
@@ -39,7 +37,7 @@ internal sealed class EventImport(Space space)
         foreach (var one in events)
             _log.Put(one.Id, one.Sequence, new EventRecord(++offset, one.Ticks, Writer: "", one.Tags, one.Payload), height);
         _log.SetLastOffset(offset);
-        space.Put(EntryKind.Import, "", 0, new WireWriter().Number(offset).Raw(digest).Span);
+        space.Put(EntryKind.Import, "", 0, new WireWriter().Number(offset).Raw(digest.Span).Span);
         return EventStatus.Ok;
     }
 

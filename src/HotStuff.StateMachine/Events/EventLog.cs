@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace HotStuff.StateMachine.Events;
 
 /// <summary>The events of a space, with their indexes.</summary>
@@ -11,13 +9,13 @@ internal sealed class EventLog(Space space)
 
     public EventStatus Append(string id, WireReader request, in CommandContext context)
     {
-        var digest = SHA256.HashData(request.Rest.Span).AsMemory(0, 16);
+        var digest = WriteDigest.Of(request, context);
         var (writer, after) = (request.Text(EventLimits.WriterBytes), request.Number());
         var blob = Blob.Read(request, EventLimits.WriteBytes);
         if (!request.IsComplete)
             return EventStatus.Malformed;
         var (head, uploads) = (HeadOf(id), new Uploads(space));
-        if (head.Digest.Span.SequenceEqual(digest.Span))
+        if (WriteDigest.Matches(digest, head.Digest))
             return space.Repeat();
         if (blob.Uploaded > 0 && !uploads.IsReady(blob))
             return EventStatus.Missing;

@@ -146,7 +146,7 @@ public sealed class EventStore : StoredStateMachine
                 new ActorSnapshots(space, name).Delete(sequence, upload);
                 return EventStatus.Ok;
             case EventOperation.Import when HasFormat3(context):
-                return new EventImport(space).Append(from, context.Height.Number);
+                return new EventImport(space).Append(from, context);
             case EventOperation.ImportHighest when HasFormat3(context) && from.Number(long.MaxValue - 1) is var highest && from.IsComplete:
                 return new EventImport(space).RaiseHighest(name, highest, context.Height.Number);
             case EventOperation.Acquire or EventOperation.Renew or EventOperation.Release:

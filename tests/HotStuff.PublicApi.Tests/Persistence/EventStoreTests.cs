@@ -60,6 +60,26 @@ public sealed class EventStoreTests
         Assert.Equal(digest, DigestOf(output));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Typed_format_4_stores_the_full_digest_of_a_write_and_recognizes_retries_of_earlier_formats(int format)
+    {
+        var (store, state) = (new EventStore(), new ArrayBufferWriter<byte>());
+        var chain = new InMemoryClient(store) { TypedFormat = format };
+        var events = new WireWriter().Number(1).Tags([]).Bytes(new byte[200]);
+        var write = new WireWriter().Text("writer").Number(0).Text("").Number(0).Bytes(events.Span);
+        var append = Request(EventOperation.Append, "a").Raw(write.Span).Memory;
+
+        await chain.SubmitAsync(append);
+        chain.TypedFormat = 4;
+        var retry = await chain.SubmitAsync(append);
+
+        store.Snapshot(state);
+        Assert.Equal(EventStatus.Ok, (EventStatus)retry.Result.Span[0]);
+        Assert.Equal(format == 4, state.WrittenSpan.IndexOf(SHA256.HashData(write.Span)) >= 0);
+    }
+
     // Random requests include no import, and leave too few events for a deletion in steps.
     [Fact]
     public async Task Typed_format_3_keeps_its_state_after_an_import_and_after_each_step_of_a_long_deletion()
