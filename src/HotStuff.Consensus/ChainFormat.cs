@@ -57,6 +57,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>The snapshot interval counts the work of typed commands as well as their bytes.</summary>
     public bool WeighsCommands => typedFormat >= 2;
 
+    /// <summary>The responses to a typed state machine's ordered reads are kept for retries, and so are replicated state.</summary>
+    public bool KeepsReads => typedFormat < 4;
+
     /// <summary>A typed state machine spreads the new indexes and the migrations of a version over many blocks.</summary>
     public bool BeginsVersionsInSteps => typedFormat >= 3;
 

@@ -11,7 +11,7 @@ internal interface IExplainedMachine
     /// <summary>Null if the requests have no names.</summary>
     IRequestLabels? Labels => null;
 
-    /// <summary>Throws, once, the last exception of a migration. Replicas only log it, but a test or rehearsal must fail.</summary>
+    /// <summary>Throws, once, the last exception at the start of a version. Replicas only log it, but a test must fail.</summary>
     void ThrowIfMigrationFailed(int sinceVersion = 1)
     {
     }

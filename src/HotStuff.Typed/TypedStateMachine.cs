@@ -77,6 +77,8 @@ public abstract partial class TypedStateMachine
 
     internal bool IsFormat2 => _clock.IsFormat2;
 
+    internal bool IsFormat4 => _clock.IsFormat4;
+
     internal JsonRules JsonRules => new(RulesVersion, FillsLists: _clock.IsFormat3);
 
     /// <summary>Simulations lower it, so that their small tables take several blocks.</summary>
@@ -144,6 +146,8 @@ public abstract partial class TypedStateMachine
     void IStateMachine.Restore(Stream snapshot) => _store.Restore(snapshot);
 
     Digest IStateMachine.Digest() => _store.Digest();
+
+    bool IStoredMachine.IsRead(ReadOnlySpan<byte> command) => command is [(byte)RequestKind.Query, ..];
 
     void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
     {
@@ -224,15 +228,15 @@ public abstract partial class TypedStateMachine
     /// (<see cref="Change.StartsVersion"/>), unless it is version 1 and writes nothing.
     /// </summary>
     /// <remarks>
-    /// An exception stops the replicas, because they cannot continue with only some of the new rows. All writes are held in memory until
-    /// the method returns, so rewrite a table with <see cref="MigrationsTo"/> instead.
+    /// If it throws, all of its writes and timers are rolled back, and the version begins without them. The writes are held in memory
+    /// until the method returns. For both reasons, rewrite the rows of clients with <see cref="MigrationsTo"/> instead.
     /// </remarks>
     protected virtual void Begin(int version)
     {
     }
 
     /// <summary>
-    /// The migrations that run, one after the other, before <see cref="Begin"/>; by default none. In typed format 3, each block visits a
+    /// The migrations that run, one after the other, before <see cref="Begin"/>; by default none. From typed format 3, each block visits a
     /// limited number of rows, and requests and timers wait for the last one.
     /// </summary>
     /// <remarks>

@@ -243,8 +243,9 @@ internal sealed class CommandWindow(int capacity, int needed)
             return ++slot.Votes >= _needed;
         }
 
-        // If a replica has sent a result and later says that it has forgotten it, the result still counts.
-        if (answer.Status == CommandStatus.ResultForgotten && HasResultOf(ref slot, replica, sequence))
+        // If a replica has sent a result and later says that it has forgotten it, the result still counts while the caller waits. After
+        // that, a read with differing results must not stay in the window for ever.
+        if (answer.Status == CommandStatus.ResultForgotten && slot.IsAwaited && HasResultOf(ref slot, replica, sequence))
             return false;
         if (slot.Votes > 0 || slot.HasRivals)
             return IsDecidedByRival(ref slot, replica, sequence, answer);
@@ -343,6 +344,8 @@ internal sealed class CommandWindow(int capacity, int needed)
         public int Votes;
         public bool HasRivals;
         public bool IsOpen;
+
+        public readonly bool IsAwaited => Owner is not (null or TaskCompletionSource<CommandResult> { Task.IsCompleted: true });
     }
 
     private sealed class Rival(Answer answer)

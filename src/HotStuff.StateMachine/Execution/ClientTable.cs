@@ -16,7 +16,7 @@ namespace HotStuff.StateMachine;
 /// <item>s has run and s is at most highest - W: <see cref="CommandStatus.ResultForgotten"/>.</item>
 /// <item>s has run otherwise: the original result if it is kept, else <see cref="CommandStatus.ResultForgotten"/>.</item>
 /// <item>s is above low + W: <see cref="CommandStatus.OutsideWindow"/>, and it does not run.</item>
-/// <item>Otherwise it runs, and its result is kept.</item>
+/// <item>Otherwise it runs, and its result is kept. From typed format 4, the result of a typed read is only sent.</item>
 /// </list>
 /// <para>Results are kept in one flat reply buffer per batch. Two limits protect memory; neither affects exactly-once execution. Beyond
 /// <see cref="MaxKeptBytes"/> in total, the oldest results of any client are evicted. Beyond <see cref="ProtocolLimits.MaxBlockBytes"/> per
@@ -130,13 +130,13 @@ public sealed class ClientTable
     /// Applies a batch's unexecuted commands, given the first command's context, and returns the results of all its commands.
     /// </summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, in CommandContext first) =>
-        Execute(segment, machine, first, MaxLongBytes);
+        Execute(segment, machine, first, ResultBudget.OfBlock);
 
     /// <summary>Bytes of long results in the last batch.</summary>
-    internal long LongBytes => _results.LongBytes;
+    internal ResultBudget LongBytes => _results.LongBytes;
 
     /// <summary>Executes a batch with a budget of <paramref name="room"/> bytes for long results.</summary>
-    internal SegmentResults Execute(CommandSegment segment, IStateMachine machine, CommandContext first, long room)
+    internal SegmentResults Execute(CommandSegment segment, IStateMachine machine, CommandContext first, ResultBudget room)
     {
         var height = first.Height;
         _results.Begin(room);
@@ -156,7 +156,7 @@ public sealed class ClientTable
         var execution = _runs.Count > 0 ? new Execution(height, segment.BodyDigest) : _ranBefore;
         var results = ResultsOf(segment, kept, execution);
         Keep(session, results);
-        return Provable(kept.Equals(sent) ? results : ResultsOf(segment, sent, execution), segment);
+        return Provable(kept.Equals(sent) ? results : results.ToSend(sent, _results.HasReads), segment);
     }
 
     /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
@@ -186,7 +186,7 @@ public sealed class ClientTable
 
         if (FindSame(session, segment) is { } results)
             return results.For(segment);
-        _results.Begin(MaxLongBytes);
+        _results.Begin(ResultBudget.OfBlock);
         (_ranBefore, _isShifted) = (default, false);
         for (var offset = 0; offset < segment.Count; offset++)
             WriteOld(session, segment, segment.FirstSequence + offset);
@@ -324,9 +324,10 @@ public sealed class ClientTable
 
     private void Apply(IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command)
     {
+        var isRead = !_limits.Format.KeepsReads && machine is IStoredMachine stored && stored.IsRead(command);
         try
         {
-            machine.Apply(context, command, _results.OpenResult());
+            machine.Apply(context, command, isRead ? _results.OpenRead() : _results.OpenResult());
         }
         catch (Exception exception)
         {

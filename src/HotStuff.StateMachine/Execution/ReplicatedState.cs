@@ -143,7 +143,7 @@ public sealed partial class ReplicatedState
         _clients.Observer = Observer;
         _historyPayers.Clear();
         var results = new SegmentResults[block.Segments.Count];
-        var room = (long)ClientTable.MaxLongBytes;
+        var room = ResultBudget.OfBlock;
         var context = new CommandContext
         {
             Block = block.Id,
@@ -160,9 +160,9 @@ public sealed partial class ReplicatedState
             var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
             var isNew = HistoryLedger is not null && !_clients.HasRun(block.Segments[i].Client, block.Segments[i].FirstSequence);
             // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
-            results[i] = _clients.Execute(block.Segments[i], _machine, context, room / (results.Length - i));
+            results[i] = _clients.Execute(block.Segments[i], _machine, context, room.SharedBy(results.Length - i));
             context = context with { Position = context.Position + block.Segments[i].Count };
-            room -= _clients.LongBytes;
+            room = room.Without(_clients.LongBytes);
             if (HistoryLedger is not null)
                 _historyPayers.Add(isNew ? ChargeHistory(block, block.Segments[i]) : null);
             took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);

@@ -5,7 +5,7 @@ namespace HotStuff.StateMachine;
 
 /// <summary>
 /// Writes a batch's results in two versions: one to retain, and one to send, which has a higher size limit. The two differ only for long
-/// results, which a client receives once but cannot request again.
+/// results and for reads, which a client receives once but cannot request again.
 /// </summary>
 /// <remarks>
 /// Short commands can request long results, so results above <see cref="ShortBytes"/> share the budget given to <see cref="Begin"/>. The
@@ -23,20 +23,27 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
     private readonly int _maxSent = Math.Max(limits.MaxBlockBytes, ClientTable.MaxLongBytes);
     private readonly bool _keepsAll = !limits.Format.BudgetsAllResults;
     private long _room;
+    private long _readRoom;
+    private bool _isReading;
     private bool _differ;
 
     /// <summary>Bytes to retain.</summary>
     public int Length => _kept.Length;
 
-    public long LongBytes { get; private set; }
+    public ResultBudget LongBytes { get; private set; }
 
-    /// <summary>What has been written since <see cref="OpenResult"/>.</summary>
-    public ReadOnlySpan<byte> Open => _kept.Open;
+    /// <summary>Whether the version to send has the result of a read, and so may differ between replicas.</summary>
+    public bool HasReads { get; private set; }
 
-    public void Begin(long room)
+    /// <summary>What has been written since <see cref="OpenResult"/> or <see cref="OpenRead"/>.</summary>
+    public ReadOnlySpan<byte> Open => _isReading ? _sent.Open : _kept.Open;
+
+    public void Begin(ResultBudget room)
     {
         _kept.Clear();
-        (_room, LongBytes, _differ) = (room, 0, false);
+        (_room, _readRoom) = room;
+        LongBytes = default;
+        _differ = _isReading = HasReads = false;
     }
 
     public IBufferWriter<byte> OpenResult()
@@ -48,19 +55,30 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
         return _kept;
     }
 
+    /// <summary>Opens a result that is only sent. Nothing that is retained depends on it.</summary>
+    public IBufferWriter<byte> OpenRead()
+    {
+        if (!_differ)
+            BeginSent(_kept.Written);
+        _isReading = HasReads = true;
+        _kept.WriteStatus(CommandStatus.ResultForgotten);
+        _sent.OpenResult((int)Math.Max(_readRoom, ShortBytes));
+        return _sent;
+    }
+
     public void CloseResult(CommandStatus status = CommandStatus.Executed)
     {
-        if (_kept.IsTooLong)
-            _room = 0;
-        else if (_kept.Open.Length > ShortBytes)
-            Charge(_kept.Open.Length);
-
-        if (!_differ && !_kept.IsTooLong && _kept.Exceeds(_maxKept))
+        if (_isReading)
         {
-            _sent.Clear();
-            _sent.Write(_kept.WrittenBefore);
-            _differ = true;
+            _isReading = false;
+            LongBytes = LongBytes with { Reads = LongBytes.Reads + Charge(_sent, ref _readRoom) };
+            _sent.CloseResult(_maxSent, status);
+            return;
         }
+
+        LongBytes = LongBytes with { Commands = LongBytes.Commands + Charge(_kept, ref _room) };
+        if (!_differ && !_kept.IsTooLong && _kept.Exceeds(_maxKept))
+            BeginSent(_kept.WrittenBefore);
 
         if (_differ && _kept.IsTooLong)
         {
@@ -89,10 +107,19 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
         return (kept, _differ ? _sent.Written.ToArray() : kept);
     }
 
-    private void Charge(int bytes)
+    /// <summary>Takes the open result from a budget, and returns the bytes that it has used.</summary>
+    private static int Charge(ResultWriter result, ref long room)
     {
-        _room = Math.Max(0, _room - bytes);
-        LongBytes += bytes;
+        var bytes = !result.IsTooLong && result.Open.Length > ShortBytes ? result.Open.Length : 0;
+        room = result.IsTooLong ? 0 : Math.Max(0, room - bytes);
+        return bytes;
+    }
+
+    private void BeginSent(ReadOnlySpan<byte> common)
+    {
+        _sent.Clear();
+        _sent.Write(common);
+        _differ = true;
     }
 }
 

@@ -37,7 +37,7 @@ public sealed class SegmentResults
         Client = client;
         FirstSequence = firstSequence;
         Count = count;
-        Encoded = encoded;
+        Encoded = Deterministic = encoded;
         Execution = execution;
     }
 
@@ -58,6 +58,9 @@ public sealed class SegmentResults
 
     /// <summary>Digest and height of the commands; null on chains with unsigned commands.</summary>
     public Execution? Execution { get; }
+
+    /// <summary>The results that all replicas must agree on: <see cref="Encoded"/>, without the reads that are not kept.</summary>
+    internal ReadOnlyMemory<byte> Deterministic { get; private init; }
 
     /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
     internal CommandSegment? MarkedBatch { get; private init; }
@@ -134,8 +137,12 @@ public sealed class SegmentResults
 
     /// <summary>Sets <see cref="MarkedBatch"/> in a copy, if the batch is marked and its commands are the ones that ran.</summary>
     internal SegmentResults For(CommandSegment batch) => ReceiptMark.IsOn(batch) && Execution?.Commands == batch.BodyDigest
-        ? new SegmentResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch }
+        ? new SegmentResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
         : this;
+
+    /// <summary>Replaces these kept results with the version for the client.</summary>
+    internal SegmentResults ToSend(ReadOnlyMemory<byte> sent, bool hasReads) =>
+        new(Client, FirstSequence, Count, sent, Execution) { Deterministic = hasReads ? Encoded : sent };
 
     internal Digest ToReceipt()
     {

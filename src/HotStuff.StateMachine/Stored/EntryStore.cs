@@ -17,6 +17,9 @@ internal interface IStoredMachine
     /// <summary>Whether <see cref="ProtocolLimits.ResponseQuota"/> applies.</summary>
     bool StoresResponses => false;
 
+    /// <summary>Whether a command is a read whose result may differ between replicas. Its client must be ready to read again.</summary>
+    bool IsRead(ReadOnlySpan<byte> command) => false;
+
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 

@@ -85,6 +85,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
             return new JsonObject
             {
                 ["version"] = OwnKeys.NumberOf(entry),
+                ["failed"] = UnmigratedRows.StepIn(entry),
                 ["table"] = table?.Name,
                 ["key"] = table is null ? null : KeyOf(table.KeyFormat, key.Bytes.AsSpan(table.Prefix.Length)),
             };

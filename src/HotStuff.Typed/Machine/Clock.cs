@@ -55,6 +55,9 @@ internal record struct Clock
     /// <summary>Whether the format is at least 3.</summary>
     public readonly bool IsFormat3 => Format >= 3;
 
+    /// <summary>Whether the format is at least 4.</summary>
+    public readonly bool IsFormat4 => Format >= 4;
+
     /// <summary>Responses that were stored in format 1 may exist until this time.</summary>
     public long Format1ResponsesUntil { get; set; }
 
@@ -76,7 +79,7 @@ internal record struct Clock
     /// <summary>No stored response of an unnamed command has an earlier deadline.</summary>
     public long NextDeadline { get; set; }
 
-    /// <summary>The last version that began before format 3. Only that format stores this and the following counters.</summary>
+    /// <summary>The last version that began before format 3. Earlier formats store neither this nor the following counters.</summary>
     public int VersionBeforeFormat3 { get; set; }
 
     public VersionPhase Phase { get; set; }
@@ -86,6 +89,9 @@ internal record struct Clock
 
     /// <summary>None of the <see cref="NamedResponses"/> expires earlier.</summary>
     public long NextNamedExpiry { get; set; }
+
+    /// <summary>Responses that were stored in format 3 are valid until this time at most. Stored from format 4.</summary>
+    public long Format3ResponsesUntil { get; set; }
 
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
 
@@ -118,12 +124,13 @@ internal record struct Clock
             Phase = (VersionPhase)from.Byte(),
             UnnamedResponseBytes = from.Int64(),
             NextNamedExpiry = from.Int64(),
+            Format3ResponsesUntil = from.Int64(),
         };
     }
 
     public readonly void Write(EntryStore store)
     {
-        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1 + (2 * 8)];
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1 + (3 * 8)];
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
@@ -141,6 +148,8 @@ internal record struct Clock
             Write(ref writer, [UnnamedResponseBytes, NextNamedExpiry]);
         }
 
+        if (IsFormat4)
+            writer.Int64(Format3ResponsesUntil);
         store.Put(Key, bytes[..writer.Length]);
     }
 

@@ -3,7 +3,7 @@ namespace HotStuff.Typed;
 /// <summary>
 /// Builds the indexes that a version adds to existing tables. They end up as if they had been built in the block in which it begins.
 /// </summary>
-internal sealed class NewIndexes(Declarations declarations, int version, EntryStore store, CommandStore state)
+internal sealed class NewIndexes(Declarations declarations, int version, EntryStore store, CommandStore state, bool listsFailures)
 {
     // Ordered by name, because the programs of two replicas may declare their fields in different orders.
     private IEnumerable<ITable> Tables => declarations.Tables
@@ -50,7 +50,19 @@ internal sealed class NewIndexes(Declarations declarations, int version, EntrySt
     private void Update(ITable table, byte[] key, byte[]? before, byte[]? after)
     {
         var (old, row) = (table.ReadableRowIn(version, before), table.ReadableRowIn(version, after));
+        Note(UnmigratedRows.Read, UnmigratedRows.IsUnreadable(after, row));
         foreach (var index in table.Indexes.Where(IsNew))
-            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row).WriteTo(state);
+        {
+            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row, out var isLeftOut).WriteTo(state);
+            Note(UnmigratedRows.StepOf(index), isLeftOut);
+        }
+
+        void Note(string step, bool hasFailed)
+        {
+            if (listsFailures && hasFailed)
+                new UnmigratedRows(state, version).Add(key, step);
+            else if (listsFailures && before is not null)
+                new UnmigratedRows(state, version).Remove(key, step);
+        }
     }
 }

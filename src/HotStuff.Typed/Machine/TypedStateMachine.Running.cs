@@ -52,7 +52,7 @@ public abstract partial class TypedStateMachine
         AdvanceClock(context);
         var written = BeginVersions();
         _clock.Write(_store);
-        // Only at the end, because an exception in Begin is worse.
+        // Only at the end, so that an exception in Begin takes precedence.
         if (VersionBegun >= context.Version)
             ((IExplainedMachine)this).ThrowIfMigrationFailed(context.Version);
         return new VersionStep(HasBegun: VersionBegun >= context.Version, IsMigrating, written);
@@ -135,7 +135,7 @@ public abstract partial class TypedStateMachine
     /// Whether the exception depends on the machine. It may not occur on other replicas, so this replica stops before its state diverges.
     /// </summary>
     /// <remarks>
-    /// Queries are exempt, because any reader can order one. They write no rows, so at worst the response that is kept for retries differs.
+    /// Queries are exempt, because any reader can order one. They write no rows, and from format 4 their responses are not kept.
     /// </remarks>
     internal static bool IsOfMachine(Exception? exception) => exception is not null
         && (exception is OutOfMemoryException or InsufficientExecutionStackException or TypeLoadException or MissingMemberException
@@ -181,6 +181,8 @@ public abstract partial class TypedStateMachine
             _clock.Format1ResponsesUntil = LegacyResponses.AllExpiredAt(_clock);
         if (!_clock.IsFormat3)
             _clock.VersionBeforeFormat3 = _clock.Version;
+        else if (!IsFormat4)
+            _clock.Format3ResponsesUntil = NamedResponses.AllExpiredAt(_clock);
         _clock.Format = _context.TypedFormat;
     }
 
@@ -224,7 +226,8 @@ public abstract partial class TypedStateMachine
 
         if (!walk.TryFinish([.. MigrationsTo(_clock.Version).Select(KeepingFailedRows)]))
             return VersionPhase.Migrating;
-        Begin(_clock.Version);
+        if (AttemptStep(UnmigratedRows.Begin, key: [], () => Begin(_clock.Version)) is { } failure)
+            Failed?.Invoke(FormattableString.Invariant($"Begin({_clock.Version})"), failure);
         if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
         {
             var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
@@ -240,25 +243,31 @@ public abstract partial class TypedStateMachine
         return VersionPhase.InForce;
     }
 
-    /// <summary>Clients choose the rows, so a row on which a migration throws must not stop the replicas.</summary>
     private TableMigration KeepingFailedRows(TableMigration migration) => new(migration.Table, (key, row) =>
+    {
+        if (AttemptStep(UnmigratedRows.Migration, key, () => migration.Visit(key, row)) is { } failure)
+            Failed?.Invoke($"the migration of a row of {migration.Table.Name}", failure);
+    });
+
+    /// <summary>Rolls back and lists a step that throws. Clients choose the rows that it meets, so it must not stop the replicas.</summary>
+    private Exception? AttemptStep(string step, byte[] key, Action run)
     {
         var before = _clock;
         try
         {
-            State.Attempt(() => migration.Visit(key, row));
+            State.Attempt(run);
+            return null;
         }
         catch (Exception exception) when (!IsOfMachine(exception))
         {
             _store.Entries.ThrowIfFailed();
             (_clock, _migrationFailure) = (before, (before.Version, exception));
-            // The row's key may be too long to be a part of another.
-            State.Put(OwnKeys.Of(OwnEntry.UnmigratedRow, _clock.Version, Digest.Of(key).ToArray()), key);
-            Failed?.Invoke($"the migration of a row of {migration.Table.Name}", exception);
+            new UnmigratedRows(State, _clock.Version).Add(key, step);
+            return exception;
         }
-    });
+    }
 
-    private NewIndexes IndexesOfNextVersion() => new(Declarations, _clock.Version + 1, _store, State);
+    private NewIndexes IndexesOfNextVersion() => new(Declarations, _clock.Version + 1, _store, State, listsFailures: IsFormat4);
 
     private void RunTimers()
     {

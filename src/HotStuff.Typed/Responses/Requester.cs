@@ -4,14 +4,17 @@ using System.Text;
 namespace HotStuff.Typed;
 
 /// <summary>The owner of a stored response from typed format 2.</summary>
-/// <param name="IdScope">Separates request ids: a digest of the grant's owner and name. Empty on chains without authorities.</param>
+/// <param name="Caller">Separates request ids: a digest of the grant's owner and name. Empty on chains without authorities.</param>
 /// <param name="Accounts">
 /// The accounts that pay for the response, one after the other. An authority can issue any number of names, so it pays as well as the name.
 /// On chains without authorities, the session pays.
 /// </param>
-internal readonly record struct Requester(byte[] IdScope, byte[] Accounts)
+internal readonly record struct Requester(byte[] Caller, byte[] Accounts)
 {
     public const int AccountBytes = 16;
+
+    /// <summary>The part of <see cref="Caller"/> that fits into keys.</summary>
+    public ReadOnlySpan<byte> IdScope => Caller.AsSpan(0, Math.Min(Caller.Length, AccountBytes));
 
     /// <summary>The account of the grant's owner. Empty on chains without authorities, whose clients count as one member.</summary>
     public ReadOnlySpan<byte> Member => IdScope.Length == 0 ? [] : Accounts.AsSpan(0, AccountBytes);
@@ -25,7 +28,7 @@ internal readonly record struct Requester(byte[] IdScope, byte[] Accounts)
             return new Requester([], session);
         }
 
-        var name = Fingerprint.OfBytes([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)])[..AccountBytes];
-        return new Requester(name, [.. grant.OwnerBytes.Span[..AccountBytes], .. name]);
+        var name = Fingerprint.OfBytes([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)]);
+        return new Requester(name, [.. grant.OwnerBytes.Span[..AccountBytes], .. name.AsSpan(0, AccountBytes)]);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class StoredResponses
     {
         if (command.Kind != RequestKind.NamedCommand)
             return _unnamed.Find(command, requester, fingerprint, clock);
-        return (clock.IsFormat3 ? _named.Find(command, requester, fingerprint) : null)
+        return (clock.IsFormat3 ? _named.Find(command, requester, fingerprint, clock) : null)
             ?? (LegacyResponses.Exist(clock) ? Legacy.Find(LegacyResponses.Format2KeyOf(command, requester), fingerprint) : null);
     }
 

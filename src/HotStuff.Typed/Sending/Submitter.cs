@@ -102,7 +102,7 @@ internal sealed class Submitter(IHotStuffClient client)
     /// <summary>Null if the response is the final one of the request.</summary>
     private static HotStuffClientException? FailureOf(CommandStatus status, ReadOnlySpan<byte> answer, bool isUnsettled) => answer switch
     {
-        _ when status != CommandStatus.Executed => new(ClientFailure.ResultForgotten, "it ran, but its answer is too long to be sent"),
+        _ when status != CommandStatus.Executed => new(ClientFailure.ResultForgotten, "it ran, but its answer was lost or is too long"),
         [(byte)AnswerKind.OutOfTime, ..] =>
             new(ClientFailure.TimedOut, "its deadline is far from the chain's time: check the clocks of client and replicas"),
         [(byte)AnswerKind.Migrating] => Responses.Migrating(),

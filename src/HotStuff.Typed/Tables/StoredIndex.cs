@@ -28,7 +28,7 @@ internal sealed class StoredIndex(string table, IndexDeclaration declaration)
     /// <param name="after">The new row; null for a removal.</param>
     public IndexUpdate Plan(CommandStore store, ReadOnlySpan<byte> rowKey, object? before, object? after)
     {
-        var removed = EntryOfStored(before, rowKey);
+        var removed = EntryOfStored(before, rowKey).Entry;
         var added = EntryOf(after, rowKey);
         if (added is null)
             return new IndexUpdate(removed, Added: null);
@@ -48,8 +48,12 @@ internal sealed class StoredIndex(string table, IndexDeclaration declaration)
     }
 
     /// <summary>Like <see cref="Plan"/>, for a row that is older than the index's version, and so cannot be refused.</summary>
-    public IndexUpdate PlanUnchecked(ReadOnlySpan<byte> rowKey, object? before, object? after) =>
-        new(EntryOfStored(before, rowKey), EntryOfStored(after, rowKey) is { } entry && EntryStore.IsKey(entry) ? entry : null);
+    public IndexUpdate PlanUnchecked(ReadOnlySpan<byte> rowKey, object? before, object? after, out bool isLeftOut)
+    {
+        var (added, hasThrown) = EntryOfStored(after, rowKey);
+        isLeftOut = hasThrown || (added is not null && !EntryStore.IsKey(added));
+        return new IndexUpdate(EntryOfStored(before, rowKey).Entry, isLeftOut ? null : added);
+    }
 
     private byte[]? EntryOf(object? row, ReadOnlySpan<byte> rowKey)
     {
@@ -60,15 +64,15 @@ internal sealed class StoredIndex(string table, IndexDeclaration declaration)
 
     // A stored row may be older than the index, and cannot be refused any more. An exception would let a client stop all replicas when the
     // index is filled, or leave a row that cannot be removed.
-    private byte[]? EntryOfStored(object? row, ReadOnlySpan<byte> rowKey)
+    private (byte[]? Entry, bool HasThrown) EntryOfStored(object? row, ReadOnlySpan<byte> rowKey)
     {
         try
         {
-            return EntryOf(row, rowKey);
+            return (EntryOf(row, rowKey), false);
         }
         catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
         {
-            return null;
+            return (null, true);
         }
     }
 }

@@ -181,6 +181,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             if (ReadableRowOf(json, Json) is TRow row)
                 visit(KeyOf(key), row);
+            else if (Owner.IsFormat4 && UnmigratedRows.IsUnreadable(json, row: null))
+                new UnmigratedRows(State, Owner.RulesVersion).Add(key, UnmigratedRows.Read);
         });
     }
 

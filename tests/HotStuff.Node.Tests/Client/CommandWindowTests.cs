@@ -117,6 +117,21 @@ public sealed class CommandWindowTests
         Assert.Contains($"gave {answers} different results", caller.Task.Exception!.InnerException!.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_read_with_differing_results_leaves_the_window_at_its_retry()
+    {
+        var window = new CommandWindow(Capacity, 2) { Replicas = 4 };
+        var segment = new PendingSegment(window.Add(new TaskCompletionSource<CommandResult>(), 0, 0), 1, new Submit(), 0);
+        window.Attach(segment);
+
+        for (var replica = 0; replica < 4; replica++)
+            window.Vote(replica, Results.Of(Client, 1, CommandStatus.Executed, (byte)replica), new Deliveries());
+        for (var replica = 0; replica < 2; replica++)
+            window.Vote(replica, Results.Of(Client, 1, CommandStatus.ResultForgotten), new Deliveries());
+
+        Assert.Equal(0, segment.Undecided);
+    }
+
     private static PendingSegment Send(CommandWindow window, IResultSink sink, int count)
     {
         var first = window.Next;

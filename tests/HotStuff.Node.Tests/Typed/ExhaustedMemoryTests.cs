@@ -74,10 +74,10 @@ public sealed class ExhaustedMemoryTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_replica_on_which_alone_an_ordered_query_fails_reports_it_and_a_restart_with_enough_memory_repairs_it()
+    public async Task In_typed_format_3_a_replica_on_which_alone_an_ordered_query_fails_reports_it_and_a_restart_repairs_it()
     {
         _extra[1] = All;
-        await using var cluster = await TestCluster.CreateAsync<Lists>(Options);
+        await using var cluster = await TestCluster.CreateAsync<Lists>(Options with { TypedFormat = 3 });
         var options = new ClientOptions { Genesis = Genesis.Load(cluster.GenesisFile) };
 
         Assert.Equal(0, (await new TypedClient(cluster.Client).ReadWithNumberAsync(new First(0))).Answer);

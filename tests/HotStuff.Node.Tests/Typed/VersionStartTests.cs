@@ -76,6 +76,7 @@ public sealed class VersionStartTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
     public void A_migration_rolls_back_and_lists_the_rows_for_which_it_throws_and_migrates_the_others(int format)
     {
         var chain = Upgrading(new PickyClub(), rows: 35, format);
@@ -86,8 +87,59 @@ public sealed class VersionStartTests
         // Row 0 has also counted the 32 successful visits.
         Assert.Equal($"{(32 * 100) + 3 + 32}", chain.Query(new SumFees()));
         Assert.Equal(("1", "1", 2 * 35), (chain.Query(new FindMail("m7")), chain.Query(new FindMail("m8")), chain.IndexEntries.Count));
-        var listed = chain.State.Inspector.Machine.Unmigrated(new(Limit: 10)).Items.OrderBy(row => (int)row["key"]!);
-        Assert.Equal(["2 fellows 7", "2 fellows 8", "2 fellows 34"], listed.Select(row => $"{row["version"]} {row["table"]} {row["key"]}"));
+        Assert.Equal(["2 migration fellows 34", "2 migration fellows 7", "2 migration fellows 8"], UnmigratedOf(chain));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void A_write_that_an_index_rejects_in_Begin_rolls_back_its_rows_and_timers_and_the_version_begins(int format)
+    {
+        var chain = Upgrading(new SeedingClub(), rows: 3, format);
+
+        chain.Run(Envelope.Tick);
+
+        Assert.Equal(("2", "300"), (chain.Send(new Enroll(0, 0)), chain.Query(new SumFees())));
+        Assert.Equal(["2 Begin"], UnmigratedOf(chain));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4, "2 index inverse indexed 0", "2 index name indexed 2000", "2 read indexed -1", "2 read migrated -1")]
+    public void Typed_format_4_lists_the_rows_that_a_new_version_cannot_read_or_index(int format, params string[] expected)
+    {
+        var chain = new ClubChain(new Sizes(), format);
+        foreach (var size in (int[])[-1, 0, 1, 2, 2000])
+            chain.Send(new Store(size));
+        chain.Enter(version: 2, format);
+
+        chain.Run(Envelope.Tick);
+
+        Assert.Equal(expected, UnmigratedOf(chain));
+    }
+
+    [Fact]
+    public void The_list_follows_the_writes_while_an_index_is_built()
+    {
+        var chain = Upgrading(new SlowClub(), rows: 100, format: 4);
+
+        chain.Send(new Enroll(0, 3, new string('x', 1_100)));
+        chain.Send(new Enroll(0, 1));
+        chain.Send(new Expel(1));
+
+        Assert.Equal(["2 index mail fellows 2"], UnmigratedOf(chain));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_test_cluster_fails_with_the_exception_of_a_migration_and_keeps_running()
+    {
+        await using var cluster = await TestCluster.CreateAsync<PickyClub>(new() { Chain = ChainOptions.Default, Replicas = 1 });
+        var club = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
+        await club.SendAsync(new Enroll(0, 35));
+
+        await Assert.ThrowsAsync<KeyNotFoundException>(() => cluster.BeginVersionAsync(2));
+        Assert.Equal(2, await club.SendAsync(new Enroll(0, 0)));
     }
 
     [Fact]
@@ -245,6 +297,47 @@ public sealed class VersionStartTests
         chain.Send(new Enroll(0, rows));
         chain.Enter(version: 2, format);
         return chain;
+    }
+
+    private static IEnumerable<string> UnmigratedOf(ClubChain chain) => chain.State.Inspector.Machine.Unmigrated(new(Limit: 10)).Items
+        .Select(row => $"{row["version"]} {row["failed"]} {row["table"]} {row["key"]}".TrimEnd()).Order(StringComparer.Ordinal);
+
+    public sealed record Store(int Size) : ICommand;
+
+    public sealed record Sized(int Size)
+    {
+        public int Size { get; init; } = Size >= 0 ? Size : throw new ArgumentOutOfRangeException(nameof(Size));
+    }
+
+    private sealed class Sizes : TypedStateMachine
+    {
+        private static readonly TableIndex<int, Sized?> Inverse = new("inverse", row => 1 / row!.Size, since: 2);
+        private static readonly TableIndex<string, Sized?> Name = new("name", row => new string('x', row!.Size), since: 2);
+
+        private readonly Table<int, Sized?> _indexed = new("indexed", Inverse, Name);
+        private readonly Table<int, Sized?> _migrated = new("migrated");
+
+        public override int LatestVersion => 2;
+
+        public void Apply(Store store) =>
+            _indexed[store.Size] = _migrated[store.Size] = store.Size == 2 ? null : new Sized(0) with { Size = store.Size };
+
+        protected override IReadOnlyList<TableMigration> MigrationsTo(int version) => [_migrated.ForEachRow((_, _) => { })];
+    }
+
+    private sealed class SeedingClub : Club
+    {
+        protected override IReadOnlyList<TableMigration> MigrationsTo(int version) =>
+            [Fellows.ForEachRow((id, fellow) => Fellows[id] = fellow with { Fee = 100 })];
+
+        protected override void Begin(int version)
+        {
+            if (version != 2)
+                return;
+            Schedule(Now, new Expel(2));
+            Fellows.Remove(0);
+            Fellows[-1] = new Fellow("m1");
+        }
     }
 
     private sealed class PickyClub : SlowClub

@@ -36,7 +36,7 @@ internal sealed class InspectPalette : ICommandPalette
         View("storage", operand: null, "Lists how much of the storage quota each member uses, largest first"),
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
         View("refusals", operand: null, "Lists recent refusals with caller and reason, newest first", Caller, Limit, Cursor),
-        View("unmigrated", operand: null, "Lists the rows for which a migration has failed", Limit, Cursor),
+        View("unmigrated", operand: null, "Lists the rows that a new version failed to read, index or migrate", Limit, Cursor),
     ];
 
     /// <exception cref="CommandProblemException">An argument is invalid.</exception>

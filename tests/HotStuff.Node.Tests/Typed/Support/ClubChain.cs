@@ -60,12 +60,16 @@ internal sealed class ClubChain
     {
         var batch = CommandSegment.Create(new ClientId(1), _sequence + 1, commands);
         _sequence += commands.Length;
+        var first = Execute(batch)[0].GetEnumerator();
+        first.MoveNext();
+        return Envelope.DescribeAnswer(commands[0].Span, first.Current.Result.Span);
+    }
+
+    public IReadOnlyList<SegmentResults> Execute(params CommandSegment[] batches)
+    {
         var (epoch, height) = (new Epoch(_epochs.Count - 1), State.Height.Next);
         var parent = new QuorumCertificate(new VoteStatement(epoch, default, default, Phase.Generic), new Signature(new byte[] { 1 }));
         var time = DateTimeOffset.FromUnixTimeMilliseconds(Machines.Start).AddSeconds(height.Number);
-        var results = State.Execute(Block.Create(default, epoch, new View(height.Number), height, time, new ReplicaId(0), parent, [batch], []));
-        var first = results[0].GetEnumerator();
-        first.MoveNext();
-        return Envelope.DescribeAnswer(commands[0].Span, first.Current.Result.Span);
+        return State.Execute(Block.Create(default, epoch, new View(height.Number), height, time, new ReplicaId(0), parent, [.. batches], []));
     }
 }

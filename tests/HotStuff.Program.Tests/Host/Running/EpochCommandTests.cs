@@ -26,7 +26,8 @@ public sealed class EpochCommandTests
         {
             var (first, second) = (cluster.File("first.json"), cluster.File("second.json"));
             (await cluster.RunAsync("epoch", "draft", "--command-bytes", "131072", "--out", first)).Succeeded();
-            (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", second)).Succeeded();
+            // Scripts for 0.4.0 name its typed format.
+            (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--typed-format", "3", "--out", second)).Succeeded();
             (await Tool.RunAsync("epoch", "approve", first, "--key", cluster.File("replica-0.key"))).Succeeded();
             Assert.Equal("epoch 1 has begun with r0\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
 
