@@ -45,6 +45,13 @@ groups:
           summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
           manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
 
+      - alert: HotStuffStateDiscarded
+        expr: increase(hotstuff_states_discarded_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} had another state than a quorum, and had to fetch the certified one.'
+          manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
+
       - alert: HotStuffDiskFull
         expr: hotstuff_data_free_bytes < 1e9 or hotstuff_data_free_bytes < hotstuff_data_directory_bytes / 2
         for: 5m

@@ -276,6 +276,17 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffReplicaDiverged", instance="a"}', value: 1 }
 
+  - name: a replica replaces its state between two samples
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_states_discarded_total{job="hotstuff", instance="a", replica="r0"}', values: '0x5 1x30' }
+      - { series: 'hotstuff_states_discarded_total{job="hotstuff", instance="b", replica="r1"}', values: '0x36' }
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="HotStuffStateDiscarded", instance="a"}', value: 1 }
+
   - name: leaders fail
     interval: 1m
     input_series:

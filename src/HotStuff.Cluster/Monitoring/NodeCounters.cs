@@ -14,6 +14,7 @@ public sealed class NodeCounters
     private long _commands;
     private long _blocksFetched;
     private long _snapshotsFetched;
+    private long _statesDiscarded;
     private long _whilePaused;
     private long _flushes;
     private long _queriesFailed;
@@ -22,6 +23,11 @@ public sealed class NodeCounters
     internal RequestCounters? Requests { get; set; }
 
     internal PeerActivity Peers { get; } = new();
+
+    /// <summary>How often the state has differed from a certified checkpoint.</summary>
+    internal long StatesDiscarded => Volatile.Read(ref _statesDiscarded);
+
+    internal void DiscardedState() => Interlocked.Increment(ref _statesDiscarded);
 
     /// <summary>Counts a rejected input.</summary>
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);

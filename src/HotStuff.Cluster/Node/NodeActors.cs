@@ -93,6 +93,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var pacemaker = StartWatched("pacemaker", PacemakerActor.Props(Time).WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = StartSync(current, peers);
         executor.Tell(new ExecutorActor.SyncReady(sync));
+        snapshots.Tell(new SnapshotActor.ExecutorReady(executor));
         var checksums = StartChecksums(current, peers);
         var crypto = StartCrypto(current, peers, sync, snapshots, checksums);
         var writer = settings.Durability == Durability.Fsync

@@ -62,8 +62,11 @@ internal sealed class CatchUp : IDisposable
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
-            case SyncInput.FetchState when IsIdle:
-                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true });
+            case SyncInput.FetchState { AtLeast: var known } when IsIdle:
+                // Peers offer no checkpoint before they have pruned blocks.
+                if (known is not null)
+                    _offers.TryAdd(_setup.Self, new Unverified<CheckpointCertificate>(known));
+                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = known?.Height ?? Height.Genesis });
                 break;
             case SyncInput.BlocksTaken when _delivering is { } descent:
                 Deliver(descent);

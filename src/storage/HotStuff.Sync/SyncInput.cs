@@ -7,7 +7,8 @@ internal abstract record SyncInput
     public sealed record FetchBlocks(Effect.FetchBlocks Wanted) : SyncInput;
 
     /// <summary>The executor lacks the state below the stored blocks, and needs a snapshot. It repeats the request, too.</summary>
-    public sealed record FetchState : SyncInput;
+    /// <param name="AtLeast">The oldest checkpoint that would help; null for any.</param>
+    public sealed record FetchState(CheckpointCertificate? AtLeast = null) : SyncInput;
 
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;

@@ -51,6 +51,45 @@ public sealed class DivergenceTests
                 .Where(status => status?.DivergedAt is not null).Select(status => status!.Replica));
     }
 
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData("disk", true)]
+    [InlineData("memory", false)]
+    public async Task A_replica_with_a_wrong_row_fetches_the_first_certified_state_and_then_computes_the_same_checkpoints(string store, bool isPaged)
+    {
+        var services = new Hosting.ReplicaService[4];
+        await using var cluster = await TestCluster.CreateAsync<Machine>(new TestClusterOptions
+        {
+            Chain = ChainOptions.Default,
+            Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 16, PagedCheckpoints = isPaged },
+            Configure = (replica, host) =>
+            {
+                host.Configuration["HotStuff:State:Store"] = store;
+                host.Services.AddSingleton(provider =>
+                {
+                    services[replica] = provider.GetRequiredService<Hosting.ReplicaService>();
+                    return new Quirk(replica == 1 ? 1 : 0);
+                });
+            },
+        });
+        var (client, odd) = (new TypedClient(cluster.Client), services[1].Replica!.Node);
+
+        await client.SendAsync(new Write());
+        foreach (var checkpoint in new[] { 16, 32 })
+        {
+            await Eventually.Holds(async () => (await cluster.Client.SubmitAsync(Envelope.Tick)).Height.Number >= checkpoint);
+            await Eventually.Holds(async () => (await StatusAsync()).Checkpoint.Number >= checkpoint);
+            await cluster.WhenSameStateAsync();
+        }
+
+        Assert.Equal(1, odd.Counters.StatesDiscarded);
+        Assert.Null((await StatusAsync()).DivergedAt);
+        await cluster.StartAsync(1);
+        await cluster.WhenSameStateAsync();
+
+        async Task<NodeStatus> StatusAsync() => (await odd.ReportAsync(withDigest: false, CancellationToken.None)).Status;
+    }
+
     public sealed record Quirk(int Value);
 
     public sealed record Write : ICommand<bool>;

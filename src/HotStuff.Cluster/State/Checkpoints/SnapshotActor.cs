@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 /// <summary>Stores and signs snapshots, and combines the replicas' shares into checkpoint certificates.</summary>
 /// <remarks>
 /// It prunes only below the previous certified checkpoint, so a slightly lagging replica still finds blocks. If a quorum certifies a
-/// different snapshot, this replica's state is wrong and the node stops.
+/// different snapshot, this replica's state is wrong, and the executor replaces it with that snapshot.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SnapshotActor : UntypedActor, IWithTimers
@@ -30,6 +30,10 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
     private readonly Epoch? _lostEpoch;
+    private IActorRef? _executor;
+
+    // Snapshots up to this height may be of a state that has turned out to be wrong.
+    private Height? _wrongUpTo;
 
     private SnapshotActor(SnapshotSetup setup)
     {
@@ -86,6 +90,9 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
                 _shares = new CheckpointShares(_setup.Committee.Quorum);
                 _own = null;
                 break;
+            case ExecutorReady ready:
+                _executor = ready.Executor;
+                break;
             case ResendShare resend:
                 BroadcastShare(resend.Pause);
                 break;
@@ -101,7 +108,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Stores a piece and signs the snapshot once complete. True if no more pieces are wanted.</summary>
     private bool StorePiece(Piece piece)
     {
-        if (_last is { } last && last.Height >= piece.Block.Height)
+        if (piece.Block.Height <= _last?.Height || piece.Block.Height <= _wrongUpTo)
         {
             _pieces.Close();
             return true;
@@ -130,7 +137,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     /// <summary>
     /// Whether signatures say anything about this replica's snapshot. Those of an ended epoch, or at the height of a salvage's block, may
-    /// be of another history, and must not stop the node.
+    /// be of another history, and must not discard the state.
     /// </summary>
     private bool Counts(Epoch epoch, Height height) =>
         _setup.History?.Invoke().EndOf(epoch) is null && !(_setup.Store.FindCommitted(height)?.View >= Salvage.FirstView);
@@ -227,10 +234,21 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         if (!Counts(certificate.Statement.Epoch, certificate.Height))
             return;
-        if (snapshot.Manifest.Digest != certificate.Statement.Snapshot)
-            throw Diverged(certificate.Height);
         // The commit is durable before its certificate. So at a start, a certified snapshot above the last commit is a fetched one.
         _setup.Store.Flush();
+        if (snapshot.Manifest.Digest == certificate.Statement.Snapshot)
+            Keep(certificate);
+        else
+            DiscardState(certificate);
+        _last = certificate;
+        if (_own?.Statement.Height <= certificate.Height)
+            _own = null;
+        _shares.Prune(certificate.Height);
+        _differing.Clear();
+    }
+
+    private void Keep(CheckpointCertificate certificate)
+    {
         _setup.Store.Snapshots.Certify(certificate);
         _setup.Archive?.Certified(certificate);
         if (_last is { } before)
@@ -239,11 +257,28 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             "the snapshot at height {0} is certified; the oldest block is that of height {1}",
             certificate.Height.Number,
             _setup.Store.OldestHeight.Number);
-        _last = certificate;
-        if (_own?.Statement.Height <= certificate.Height)
-            _own = null;
-        _shares.Prune(certificate.Height);
-        _differing.Clear();
+    }
+
+    /// <summary>Stopping instead would cost the chain a vote, and before typed format 4 any reader can cause a divergence.</summary>
+    private void DiscardState(CheckpointCertificate certificate)
+    {
+        var problem = $"the state of this replica at height {certificate.Height.Number} is not the one that a quorum has: its disk or "
+            + "memory is faulty, it runs another state machine than the others, or its state machine is not deterministic "
+            + "(hotstuff rehearse finds the command)";
+        // Hosts that use the released setup introduce no executor.
+        if (_executor is null)
+            throw new StoreException($"{problem}; move its data directory away and start it again, and it fetches the right state");
+        _log.Error("{0}; fetching the certified state", problem);
+        _setup.Checksums?.MarkDiverged(certificate.Height);
+        // The wrong entries have the name of the certified ones until the fetch ends, so a restart must verify them.
+        _setup.Backend.Distrust();
+        // A replica that diverges at every checkpoint must still prune.
+        if (_last is { } before)
+            Prune(before.Height);
+        foreach (var wrong in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Certificate is null))
+            _setup.Store.Snapshots.Remove(wrong.Manifest.Digest);
+        (_own, _wrongUpTo) = (null, _setup.Store.CommittedHeight);
+        _executor.Tell(new ExecutorActor.ReplaceState(certificate));
     }
 
     private void Prune(Height below)
@@ -258,10 +293,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     private StoredSnapshot? Find(Height height) => _setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height == height);
 
-    private static StoreException Diverged(Height height) => new(
-        $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
-        + "it runs another state machine than the others, or its state machine is not deterministic (hotstuff rehearse finds the command); "
-        + "move its data directory away and start it again, and it fetches the right state");
+    /// <summary>Introduces the executor, which replaces a wrong state.</summary>
+    internal sealed record ExecutorReady(IActorRef Executor);
 
     /// <summary>
     /// The next bytes of the snapshot taken after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the

@@ -43,7 +43,7 @@ internal sealed class BlockChecksums
     {
         var outcome = writes;
         for (var i = 0; i < results.Count; i++)
-            outcome = Checksum.Append(outcome, results[i].Encoded.Span);
+            outcome = Checksum.Append(outcome, results[i].Deterministic.Span);
         Span<byte> id = stackalloc byte[Digest.Size];
         block.Id.Hash.CopyTo(id);
         return new BlockChecksum(Checksum.Append(0, id), outcome);
@@ -54,17 +54,18 @@ internal sealed class BlockChecksums
         lock (_lock)
         {
             if (height.Number != _end)
-            {
                 _first = height.Number;
-                // After a gap, a fetched snapshot has replaced the state with a certified one.
-                if (_end > 0)
-                    _divergedAt = null;
-            }
-
             _ring[height.Number % Capacity] = checksum;
             _end = height.Number + 1;
             _first = Math.Max(_first, _end - Capacity);
         }
+    }
+
+    /// <summary>Forgets the checksums and the divergence of a state that a certified snapshot has replaced.</summary>
+    public void Reset()
+    {
+        lock (_lock)
+            (_first, _divergedAt) = (_end, null);
     }
 
     /// <summary>Returns up to <paramref name="count"/> checksums, from the given height or else from the lowest one above it.</summary>

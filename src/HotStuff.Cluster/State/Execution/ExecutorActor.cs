@@ -102,6 +102,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _sync = ready.Sync;
                 AskForState();
                 break;
+            case ReplaceState replace:
+                Replace(replace.Certified);
+                break;
             case AskAgain:
                 AskForState();
                 break;
@@ -259,6 +262,14 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         OnRestored();
     }
 
+    private void Replace(CheckpointCertificate certified)
+    {
+        EndSnapshot();
+        _blocks.Clear();
+        _recovery.Discard(certified);
+        AskForState();
+    }
+
     private void OnRestored()
     {
         if (_recovery.IsMissing)
@@ -272,12 +283,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (!_recovery.IsMissing)
             return;
-        StateRecovery.RequestSnapshot(_sync);
+        _recovery.RequestSnapshot(_sync);
         Timers.StartSingleTimer(nameof(AskAgain), new AskAgain(), StateRecovery.Repetition);
     }
 
     /// <summary>Introduces the sync actor, which fetches snapshots.</summary>
     internal sealed record SyncReady(IActorRef Sync);
+
+    /// <summary>A quorum has certified another state than this replica's.</summary>
+    internal sealed record ReplaceState(CheckpointCertificate Certified);
 
     /// <summary>Results of the commands of committed blocks, in order.</summary>
     public sealed record Executed(IReadOnlyList<SegmentResults> Results)

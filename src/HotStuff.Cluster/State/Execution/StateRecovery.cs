@@ -14,6 +14,9 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Retry interval for requesting a snapshot. A retry does not start a second fetch while one is running.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
+    // The checkpoint that has shown the state to be wrong. From an earlier one, the replica would diverge again.
+    private CheckpointCertificate? _needed;
+
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
 
@@ -46,8 +49,15 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
             IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
     }
 
+    /// <summary>Gives up a state that differs from a certified checkpoint.</summary>
+    public void Discard(CheckpointCertificate certified)
+    {
+        (IsMissing, _needed) = (true, certified);
+        setup.Counters.DiscardedState();
+    }
+
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
-    public static void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState());
+    public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed));
 
     private bool TryReplay(Height committed)
     {
@@ -87,7 +97,13 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         log.Warning("the state cannot be restored from the data directory: fetching it from the others. Check the disk");
     }
 
-    private bool TryRestore(Block root) =>
-        setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id) is { } snapshot
-        && setup.Backend.TryRestore(snapshot.Manifest);
+    private bool TryRestore(Block root)
+    {
+        var fetched = setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id);
+        if (fetched is null || !setup.Backend.TryRestore(fetched.Manifest))
+            return false;
+        _needed = null;
+        setup.Checksums?.Reset();
+        return true;
+    }
 }

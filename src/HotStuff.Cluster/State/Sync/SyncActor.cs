@@ -64,9 +64,9 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                 _consensus = Sender;
                 Handle(new SyncInput.FetchBlocks(wanted));
                 break;
-            case FetchState:
+            case FetchState fetch:
                 _executor = Sender;
-                Handle(new SyncInput.FetchState());
+                Handle(new SyncInput.FetchState(fetch.AtLeast));
                 break;
             case SyncInput.SnapshotRejected rejected:
                 Handle(rejected);
@@ -157,7 +157,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
-    internal sealed record FetchState;
+    internal sealed record FetchState(CheckpointCertificate? AtLeast = null);
 
     /// <summary>The protocol has processed a chunk of blocks.</summary>
     public sealed class ChunkTaken

@@ -53,6 +53,7 @@ internal sealed class NodeMetrics : IDisposable
         Counter("hotstuff.blocks", "{block}", "Blocks committed", () => node.Counters.BlocksCommitted);
         Counter("hotstuff.blocks_fetched", "{block}", "Blocks fetched from other replicas", () => node.Counters.BlocksFetched);
         Counter("hotstuff.snapshots_fetched", "{snapshot}", "Snapshots fetched from other replicas", () => node.Counters.SnapshotsFetched);
+        Counter("hotstuff.states_discarded", "{state}", "States that differed from a certified one", () => node.Counters.StatesDiscarded);
     }
 
     /// <summary>The number of series of <see cref="Requests"/>, which the state machine's declarations fix.</summary>

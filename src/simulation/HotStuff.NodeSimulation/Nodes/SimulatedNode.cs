@@ -158,6 +158,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             Archive = (opened, epochs) => world.Archives?.Of(this).Open(opened, epochs),
         };
         var stateMachine = world.Workload.CreateMachine(Version);
+        if (world.Plan.Victims.Contains(Id.Index))
+            (stateMachine as Ledger)?.LimitMemory();
         string? failure;
         try
         {

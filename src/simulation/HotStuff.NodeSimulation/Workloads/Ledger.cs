@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
@@ -19,6 +20,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
     private readonly Table<long, bool> _queue = new("queue");
     private readonly Table<(string Bank, int Account), long> _balances = new("balances");
     private readonly Table<long, TimerId> _reminders = new("reminders");
+    private readonly StrongBox<bool> _shortage = new();
 
     public enum Problem
     {
@@ -130,6 +132,11 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     public TablePage<Posting> Query(ListPostings query) => _postings.ByKey().ToPage(size: 16, query.Cursor);
 
+    public bool Query(Exhaust query) => _shortage.Value ? throw new InsufficientMemoryException() : true;
+
+    /// <summary>Makes <see cref="Exhaust"/> fail on this replica.</summary>
+    public void LimitMemory() => _shortage.Value = true;
+
     protected override string? WhyDenied(ClientGrant grant, object request) =>
         grant.Scope.Length == 0 || request is ReadChanges or GetStatement { Account: 0 } ? null : "a tenant sees only the first account";
 
@@ -193,6 +200,8 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     /// <summary>The number of all postings, an account's balance and its last posting, and the sum of all balances.</summary>
     public sealed record Statement(long Postings, long Balance, long LastOfAccount, long Total);
+
+    public sealed record Exhaust : IQuery<bool>;
 
     public sealed record ListPostings(string? Cursor) : IQuery<TablePage<Posting>>;
 }

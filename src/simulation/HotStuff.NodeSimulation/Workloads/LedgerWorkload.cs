@@ -25,7 +25,16 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 
     public override int LatestVersion => 2;
 
-    public override IStateMachine CreateMachine(int version) => version == 1 ? new Ledger() : new LedgerVersion2();
+    public override IStateMachine CreateMachine(int version)
+    {
+        var ledger = version == 1 ? new Ledger() : new LedgerVersion2();
+        ledger.Failed = (name, exception) =>
+        {
+            if (name.StartsWith(UnmigratedRows.Begin, StringComparison.Ordinal))
+                World.Fail(Checks.Invariant, $"{name} has thrown: {exception.Message}", exception);
+        };
+        return ledger;
+    }
 
     public override byte[] Garbage(byte[] junk, SimulatedProcess process) => junk.Length == 0 ? [] : Envelope.Command(
         RequestKind.Command,
@@ -198,6 +207,10 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         {
             World.Fail(Checks.ProofsAreTrue, $"the receipt of {client.Name} does not prove {statement}: {problem}");
         }
+
+        // The response depends on who answers. Only the replicas' states must stay equal.
+        if (!World.Genesis.Limits.Format.KeepsReads)
+            await client.Raw.SubmitAsync((byte[])[(byte)RequestKind.Query, .. Envelope.Call(new Exhaust(), TypedJson.Latest)]);
     }
 
     private async Task RingEarlyAsync(SimulatedClient client)

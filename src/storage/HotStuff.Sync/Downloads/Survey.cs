@@ -12,7 +12,10 @@ internal sealed class Survey(Offers offers, Height above) : Download
     /// <summary>Whether the snapshot is for the executor rather than the protocol.</summary>
     public bool IsForState { get; init; }
 
-    public IReadOnlyList<Offer> Offers => offers.Above(above);
+    /// <summary>Lower offers are ignored. It is not sent, because peers that still have the blocks above it would offer nothing.</summary>
+    public Height AtLeast { get; init; }
+
+    public IReadOnlyList<Offer> Offers => [.. offers.Above(above).Where(offer => offer.Statement.Height >= AtLeast)];
 
     public override Progress Advance() => Progress.Waiting;
 

@@ -141,7 +141,29 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void A_quorum_with_another_state_stops_the_node()
+    public void A_replica_that_keeps_differing_from_a_quorum_drops_its_snapshots_has_its_state_replaced_and_still_prunes()
+    {
+        using var store = new MemoryStore(Validators.Genesis.ChainId);
+        var (actor, executor) = (Start(store), CreateTestProbe());
+        actor.Tell(new SnapshotActor.ExecutorReady(executor));
+        foreach (var height in new[] { 10, 40 })
+        {
+            store.Commit([.. _blocks.Skip(height - 10).Take(30)]);
+            Take(height, actor);
+            Take(height + 10, actor);
+            foreach (var peer in new[] { 1, 2, 3 })
+                actor.Tell(ShareOf(peer, height, contents: 2));
+            Take(height + 20, actor);
+
+            Assert.Equal(new Height(height), executor.ExpectMsg<ExecutorActor.ReplaceState>().Certified.Height);
+            Assert.Empty(store.Snapshots.All);
+        }
+
+        Assert.Equal(new Height(10), store.OldestHeight);
+    }
+
+    [Fact]
+    public void A_quorum_with_another_state_stops_a_node_without_an_executor()
     {
         var actor = Sys.ActorOf(Props(_store));
         Watch(actor);

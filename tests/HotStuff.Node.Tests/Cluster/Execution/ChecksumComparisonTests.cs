@@ -103,7 +103,8 @@ public sealed class ChecksumComparisonTests
 
         Execute(0, 11, 2 * BlockChecksums.Capacity);
         Assert.Equal("0", Diverged());
-        Execute(0, 100_000, 100_000);
+        _own[0].Reset();
+        Assert.Empty(_own[0].Read(0, 1).Checksums);
         Assert.Equal("", Diverged());
     }
 
