@@ -54,7 +54,9 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
     public Task SubmitPaddedAsync(NextEpoch approved, ProtocolLimits limits) => process.Run(async () =>
     {
         var invented = approved.Approvals.Select(approval => approval with { Signature = new Signature(process.RandomBytes(64)) });
-        var padded = new NextEpoch(approved.Configuration, [.. approved.Approvals, .. invented, approved.Approvals[0]]);
+        // An unsorted list would be rejected as malformed.
+        var approvals = approved.Approvals.Concat(invented).Append(approved.Approvals[0]).OrderBy(approval => approval.Signer);
+        var padded = new NextEpoch(approved.Configuration, [.. approvals]);
         node.WithPeers(peers =>
         {
             foreach (var link in peers.Links.Where(link => link.IsUp))
