@@ -99,7 +99,7 @@ function readHandover(handover) {
 // A quorum of an epoch's validators signs the end of the epoch, which also determines the next validators.
 function follow(chain, epoch, { number, signed, signature, body }) {
   require(epoch.signatures === 'ed25519', 'epochs of this chain end with BLS signatures, which node cannot check: use hotstuff verify');
-  const statement = [tag('hotstuff/end/1'), chain, signed];
+  const statement = [tag('hotstuff/end/1'), chain, signed, hex(epoch.historyId ?? '')];
   const { validators } = epoch;
   const bitmap = signature.subarray(0, Math.ceil(validators.length / 8));
   const signers = validators.filter((_, i) => bitmap[i >> 3] >> (i & 7) & 1);
@@ -158,7 +158,8 @@ function requireSigners(epoch, proof, statementOf) {
   for (const signed of proof.signatures) {
     const signer = epoch.validators.find(({ index }) => index === signed.replica);
     require(signer, `r${signed.replica} is not a validator of epoch ${proof.epoch}`);
-    require(isSigned(signer.identityKey, hex(signed.signature), ...statementOf(signed)), `r${signed.replica} did not sign this`);
+    const statement = [...statementOf(signed), hex(epoch.historyId ?? '')];
+    require(isSigned(signer.identityKey, hex(signed.signature), ...statement), `r${signed.replica} did not sign this`);
   }
   require(replicas.size > mostFaulty(epoch), `${replicas.size} replicas signed; ${mostFaulty(epoch) + 1} are needed`);
 }

@@ -84,17 +84,10 @@ public sealed record ClientOptions
     /// Called on a thread of the pool when the owners have salvaged the chain, or restored it from a backup, while this client was
     /// connected. Commands that completed earlier may be lost. The argument is the epoch in which the chain continues.
     /// </summary>
-    /// <remarks>
-    /// If the chain has lost the client's epoch, a <see cref="ReconnectingClient"/> connects again, and a <see cref="HotStuffClient"/>
-    /// must be replaced.
-    /// </remarks>
     public Action<Epoch>? HistoryChanged { get; init; }
 
     /// <summary>A later epoch that locates replicas, as <see cref="EpochFile"/> does.</summary>
     internal EpochConfiguration? KnownEpoch { get; init; }
-
-    /// <summary>What is left of a lost history. It takes the place of the remembered epochs, whose file may be read-only.</summary>
-    internal EpochChain? KeptEpochs { get; init; }
 
     /// <summary>Whether status requests ask for the pending epoch, which can be large.</summary>
     internal bool AsksForPendingEpoch { get; init; }

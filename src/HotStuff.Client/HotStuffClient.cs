@@ -38,9 +38,6 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <summary>Whether the latest known epoch has separate authorities.</summary>
     internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
 
-    /// <inheritdoc cref="WitnessedEpochs.Retry"/>
-    internal ClientOptions? Retry => _connection.Witnessed.Retry;
-
     HostRuntime IHostedClient.Runtime => _connection.Runtime;
 
     int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
@@ -75,11 +72,6 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         {
             await connection.BeginAsync(cancellation);
             return new HotStuffClient(connection);
-        }
-        catch (LostHistoryException lost)
-        {
-            await connection.DisposeAsync();
-            return await ConnectAsync(lost.Retry, cancellation);
         }
         catch
         {
@@ -136,18 +128,16 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     {
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
-        return await WithConnectionAsync(options, async connection =>
-        {
-            // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
-            var chain = await AskOnceAsync(connection);
-            if (chain.WhyOutdated is not null && await connection.WaitForProofAsync(timeout, cancellation))
-                chain = await AskOnceAsync(connection);
-            return options.AsksObservers
-                ? chain with { Observers = await ObserverNodeStatus.AskAsync(connection, options, chain, timeout, cancellation) }
-                : chain;
-        });
+        await using var connection = new ClusterConnection(options);
+        // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
+        var chain = await AskOnceAsync();
+        if (chain.WhyOutdated is not null && await connection.WaitForProofAsync(timeout, cancellation))
+            chain = await AskOnceAsync();
+        return options.AsksObservers
+            ? chain with { Observers = await ObserverNodeStatus.AskAsync(connection, options, chain, timeout, cancellation) }
+            : chain;
 
-        async Task<ChainStatus> AskOnceAsync(ClusterConnection connection)
+        async Task<ChainStatus> AskOnceAsync()
         {
             var left = await connection.WaitForReplicasAsync(timeout, cancellation);
             var replicas = connection.Links.Latest;
@@ -161,7 +151,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
                 Epochs = connection.Epochs,
                 Addresses = connection.Addresses,
                 IsWitnessed = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs) >= replicas.Committee.OneHonest,
-                Advice = connection.Witnessed.Advice(replicas),
+                Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
                 WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands
@@ -372,28 +362,12 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     {
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
-        return await WithConnectionAsync(options, async connection =>
-        {
-            var left = await connection.WaitForReplicasAsync(timeout, cancellation);
-            // Check before the request, because a proposal itself may begin an epoch.
-            if (connection.WhyOutdated(connection.Links.Latest) is not null && await connection.WaitForProofAsync(timeout, cancellation))
-                left = await connection.WaitForReplicasAsync(timeout, cancellation);
-            return await ask(connection, left);
-        });
-    }
-
-    /// <summary>Starts again if the chain has lost the remembered epochs. Each attempt starts from fewer epochs.</summary>
-    private static async Task<T> WithConnectionAsync<T>(ClientOptions options, Func<ClusterConnection, Task<T>> use)
-    {
-        try
-        {
-            await using var connection = new ClusterConnection(options);
-            return await use(connection);
-        }
-        catch (LostHistoryException lost)
-        {
-            return await WithConnectionAsync(lost.Retry, use);
-        }
+        await using var connection = new ClusterConnection(options);
+        var left = await connection.WaitForReplicasAsync(timeout, cancellation);
+        // Check before the request, because a proposal itself may begin an epoch.
+        if (connection.WhyOutdated(connection.Links.Latest) is not null && await connection.WaitForProofAsync(timeout, cancellation))
+            left = await connection.WaitForReplicasAsync(timeout, cancellation);
+        return await ask(connection, left);
     }
 
     private async Task<CommandResult?> TryReadAsync(ReadOnlyMemory<byte> command, bool isLast, CancellationToken cancellation)

@@ -13,7 +13,6 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
-    private volatile ClientOptions? _retry;
     private Task<HotStuffClient>? _attempt;
 
     internal ClientOptions Options => options;
@@ -104,15 +103,10 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     internal async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
-        await LeaveLostHistoryAsync();
         var client = _client ?? await ConnectAsync(cancellationToken);
         try
         {
             return await use(client);
-        }
-        catch (HotStuffClientException closed) when (closed.Reason == ClientFailure.Closed && client.Retry is not null)
-        {
-            throw new HotStuffClientException(ClientFailure.SessionExpired, "the chain has lost the epoch of this session", closed);
         }
         catch (HotStuffClientException exception) when (IsOver(exception.Reason))
         {
@@ -125,20 +119,6 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     // Whether a failure requires a new client. On a chain whose sessions expire, the client renews its session itself.
     private bool IsOver(ClientFailure reason) => reason == ClientFailure.Closed
         || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.Format.ExpiresSessions);
-
-    private Task LeaveLostHistoryAsync()
-    {
-        if (_client is not { Retry: { } retry } client)
-            return Task.CompletedTask;
-        _retry = retry;
-        return EndAsync(client);
-    }
-
-    private void OnHistoryChanged(Epoch next)
-    {
-        _ = LeaveLostHistoryAsync();
-        options.HistoryChanged?.Invoke(next);
-    }
 
     private async Task EndAsync(HotStuffClient? client)
     {
@@ -163,10 +143,8 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         try
         {
             _closed.Token.ThrowIfCancellationRequested();
-            var next = (_retry ?? options) with { Genesis = RecentGenesis() ?? options.Genesis, HistoryChanged = OnHistoryChanged };
-            var client = _client ??= await HotStuffClient.ConnectAsync(next, _closed.Token);
-            _retry = null;
-            return client;
+            return _client ??= await HotStuffClient.ConnectAsync(
+                options with { Genesis = RecentGenesis() ?? options.Genesis }, _closed.Token);
         }
         catch (OperationCanceledException exception) when (_closed.IsCancellationRequested)
         {

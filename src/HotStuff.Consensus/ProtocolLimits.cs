@@ -101,6 +101,19 @@ public sealed record ProtocolLimits
     /// </summary>
     internal int History { get; init; }
 
+    /// <summary>
+    /// Names the history that began with the last salvage (<c>historyId</c> in an epoch file); zero before the first one that named it.
+    /// Unlike <see cref="History"/> and the epoch's number, it differs from that of every lost history.
+    /// </summary>
+    internal Digest HistoryId { get; init; }
+
+    /// <summary>The value by which the ids of this history's sessions differ from those of all others.</summary>
+    internal ulong SessionMark =>
+        HistoryId == default ? (uint)History : System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(HistoryId.ToArray());
+
+    /// <summary>The keys that are revoked when this epoch opens (<c>revoked</c> in a salvage). The next epoch does not list them.</summary>
+    internal RevocationList Revoked { get; init; } = RevocationList.Empty;
+
     /// <summary>Whose the authorities and replicas are (<c>owners</c> in a genesis or epoch file).</summary>
     internal OwnerList Owners { get; init; } = OwnerList.Empty;
 

@@ -52,7 +52,7 @@ public sealed class Replica
         Setup = new ProtocolSetup(committee, rules, leaders, signer, options);
         _safety = new SafetyRules(committee, rules, signer, recovered.Record)
         {
-            Guard = new SafetyGuard(committee.Chain, signer, recovered.Record, isTrusted: recovered.Inquiry is null),
+            Guard = new SafetyGuard(committee.Scope, signer, recovered.Record, isTrusted: recovered.Inquiry is null),
         };
         if (recovered.Certificate is { } certificate)
             _safety.Observe(certificate);
@@ -217,7 +217,8 @@ public sealed class Replica
     {
         if (_ending.IsOver)
             return [];
-        Dispatch(happened);
+        if (_salvage.Views.Admits(happened))
+            Dispatch(happened);
 
         // Any event can enable these steps, so they run after each one.
         // 1. The epoch's end comes first, because nothing may be signed after it.

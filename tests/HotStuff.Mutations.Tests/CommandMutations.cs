@@ -24,7 +24,7 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "any key signs for any client",
             Verifier,
-            "!client.BelongsTo(_committee.Chain, proof.SessionKey.Span, History)",
+            "!SessionMarks.Contains(client.MarkFor(_committee.Chain, proof.SessionKey.Span))",
             "false",
             ["commands of another key"],
             ["OnlyWhatWasGiven"]),

@@ -66,14 +66,14 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "the certificate of an epoch's end is not verified",
             Verifier,
-            "(IsCertified(SignedBytes.End(_committee.Chain, certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate)",
+            "(IsCertified(_committee.Scope.End(certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate)",
             "null",
             ["forgeries model"],
             ["Authentic"]),
         new(
             "signatures on an epoch's end are not verified",
             Verifier,
-            "_scheme.VerifyShare(SignedBytes.End(_committee.Chain, share.Statement), share.Share) ? null",
+            "_scheme.VerifyShare(_committee.Scope.End(share.Statement), share.Share) ? null",
             "!share.Share.Signature.Bytes.IsEmpty ? null",
             ["forgeries model"],
             ["Authentic"]),

@@ -38,6 +38,27 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["member: old disk"],
             ["OneHistory"]) { FirstSeed = 68 },
         new(
+            "signatures do not name their history",
+            "src/HotStuff.Consensus/Encoding/SigningScope.cs",
+            "History == default ?",
+            "statement.Length > 0 ?",
+            ["member: lost epoch"],
+            ["OneHistory", "Recovers", "NeverStops", "NoFalseEvidence"]),
+        new(
+            "one replica's end certificate of a restore is enough",
+            "src/HotStuff.Cluster/Members/Epochs/EndWitnesses.cs",
+            ">= committee.OneHonest ||",
+            ">= 1 ||",
+            ["member: drill"],
+            ["NeverStops", "Recovers"]),
+        new(
+            "a replica follows a restore although it was not restored",
+            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
+            "(!decision.IsExact",
+            "(decision.View > View.Genesis",
+            ["member: withdrawn restore"],
+            ["Recovers", "NeverStops"]),
+        new(
             "one key may fill the consensus port",
             [
                 new("src/network/HotStuff.Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),

@@ -13,7 +13,7 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
         new(
             "quorum certificates are not verified",
             Verifier,
-            "return IsCertified(SignedBytes.Vote(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;",
+            "return IsCertified(_committee.Scope.Vote(statement), certificate.Signature) ? null : Refusal.BadCertificate;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
@@ -27,14 +27,14 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
         new(
             "timeout certificates are not verified",
             Verifier,
-            "return IsCertified(SignedBytes.Complaint(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;",
+            "return IsCertified(_committee.Scope.Complaint(statement), certificate.Signature) ? null : Refusal.BadCertificate;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
             "votes are not verified",
             Verifier,
-            "return _scheme.VerifyShare(SignedBytes.Vote(_committee.Chain, vote.Statement), vote.Share) ? null : Refusal.BadSignature;",
+            "return _scheme.VerifyShare(_committee.Scope.Vote(vote.Statement), vote.Share) ? null : Refusal.BadSignature;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
@@ -42,7 +42,7 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
             "complaints are not verified",
             Verifier,
             """
-            if (!_scheme.VerifyShare(SignedBytes.Complaint(_committee.Chain, statement), complaint.Share))
+            if (!_scheme.VerifyShare(_committee.Scope.Complaint(statement), complaint.Share))
                         return Refusal.BadSignature;
 
             """,

@@ -45,12 +45,12 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         }
     }
 
-    /// <summary>Why a restore cannot end at its block; null if it can. Replicas that are beyond that block never vote for it.</summary>
+    /// <summary>Why a restore cannot end at its block; null if it can. Replicas that are beyond that block ignore it.</summary>
     public string? WhyNotRestored => next.Salvage is { IsExact: true, From.View: var last }
         && Reports.Where(one => one.Report?.HighestCertified is { View: var view } highest
                 && highest.Statement.Epoch == Current.Epoch && view > last && view < Salvage.FirstView)
             .Select(one => one.Replica).ToList() is var beyond && beyond.Count > Current.Committee.MaxFaulty
-            ? $"{string.Join(", ", beyond)} have later blocks than the backup, so the chain would halt: "
+            ? $"{string.Join(", ", beyond)} have later blocks than the backup, so they would ignore it: "
                 + "restore them with --lost-chain first, with the same backup"
             : null;
 
@@ -81,6 +81,8 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             return $"typed format {next.Limits.TypedFormat}";
         if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
             return "salvages that end the clients' sessions";
+        if (typedFormat < 4 && (next.Limits.HistoryId != Current.Limits.HistoryId || !next.Limits.Revoked.All.IsEmpty))
+            return "salvages that name their history or revoke keys";
         if (isBeforeFormat5 && !next.Limits.Owners.IsEmpty && Current.Limits.Owners.IsEmpty)
             return "the list of owners";
         // The same builds that report the version of their rules support observers.

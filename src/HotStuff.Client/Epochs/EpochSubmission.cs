@@ -114,10 +114,12 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return await InviteAsync(status, missing, cancellation);
 
         var readiness = new EpochReadiness(status, next.Configuration);
+        if (readiness.WhyNotRestored is { } ignored)
+            return new EpochOutcome(EpochStage.Rejected, status, ignored);
         if (!Force)
         {
             // Give all reasons at once: one replica's claim can make the operator use Force, which skips the other checks too.
-            var halts = readiness.WhyNotRestored ?? readiness.WhyItWouldStop;
+            var halts = readiness.WhyItWouldStop;
             var lacking = await NewKeysCheck.AskAsync(replicas, current, next, cancellation);
             string?[] reasons = [halts, lacking, readiness.WhyNotCaughtUp];
             if ((halts ?? lacking) is not null)

@@ -6,9 +6,6 @@ namespace HotStuff.Client;
 /// <summary>The operators' decisions about a salvage: its block, its view, and whether to approve that view.</summary>
 internal static class SalvageChoice
 {
-    // More views than replicas pass through while the operators collect approvals.
-    private const int Margin = 1_000_000;
-
     private static readonly TimeSpan MaxAhead = TimeSpan.FromDays(1);
     private static readonly TimeSpan MaxAge = TimeSpan.FromDays(30);
 
@@ -47,7 +44,7 @@ internal static class SalvageChoice
 
     /// <summary>The time as a view, unless a wrong clock has taken f+1 replicas beyond it in a restore or an earlier salvage.</summary>
     public static View ViewFor(ChainStatus status, DateTimeOffset now) =>
-        new(Math.Max(Salvage.ViewAt(now).Number, Reached(status) + Margin));
+        new(Math.Max(Salvage.ViewAt(now).Number, Reached(status) + Salvage.Views));
 
     /// <summary>
     /// Why an operator must not approve a salvage's view; null if it may, or for another change. With a <paramref name="status"/>, a view
@@ -78,7 +75,7 @@ internal static class SalvageChoice
     // A restore sets the floor far above the view, and a salvage that does not begin skips far beyond the floor. Votes that were lost
     // during a salvage set a floor near the view instead.
     private static bool IsRestored(NodeStatus replica) => replica.Floor is { } floor && floor >= Salvage.FirstView
-        && (replica.View < Salvage.FirstView || replica.View.Number - floor.Number > Margin / 2);
+        && (replica.View < Salvage.FirstView || replica.View.Number - floor.Number > Salvage.Views / 2);
 
     private static long Reached(ChainStatus status) => ReportsOf(status)
         .Select(replica => Math.Min(Math.Max(replica.View.Number, replica.Floor?.Number ?? 0), EpochRules.LastSalvageView.Number))

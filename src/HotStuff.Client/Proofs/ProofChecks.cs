@@ -64,7 +64,7 @@ internal static class ProofChecks
                 return $"{replica} is not a validator of epoch {epoch.Epoch.Number}";
             if (!seen.Add(replica))
                 return $"{replica} appears twice; each replica may sign only once";
-            if (!epoch.Identities.Verify(replica, statement, signature))
+            if (!epoch.Identities.Verify(replica, epoch.Committee.Scope.Bind(statement), signature))
                 return $"{replica} did not sign this: the {signed} differs from what it signed, or the signature is damaged";
         }
 

@@ -27,8 +27,8 @@ internal sealed class ChainHeights(Committee committee)
         }
     }
 
-    /// <summary>The <see cref="ProtocolLimits.History"/> that the heights belong to.</summary>
-    public int History { get; private set; }
+    /// <summary>The limits that name the history of these heights; null in epoch 0.</summary>
+    public ProtocolLimits? History { get; private set; }
 
     public void Report(int position, Height height)
     {
@@ -39,7 +39,7 @@ internal sealed class ChainHeights(Committee committee)
     /// <summary>
     /// Enters an epoch at its certified start height. Earlier reports are void: a salvage may have rolled the chain back.
     /// </summary>
-    public void Enter(Committee next, Height start, int history = 0)
+    public void Enter(Committee next, Height start, ProtocolLimits? history = null)
     {
         lock (_lock)
         {

@@ -38,6 +38,9 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
             chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)), options.Runtime.RandomBytes(32), heights.History);
     }
 
+    /// <summary>Whether replicas in that history accept the session. Unsigned sessions belong to all.</summary>
+    public bool IsOf(Digest history) => Signer is null || Signer.HistoryId == history;
+
     /// <summary>Signs the replica's nonce to open the session; null for unsigned sessions, which Hello opens.</summary>
     public OpenSession? Open(ReplicaId replica, ByteString nonce) =>
         Signer is { } signer ? HandshakeMessages.OpenSession(chain, replica, signer, nonce) : null;

@@ -15,6 +15,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
+    private readonly WitnessedEpochs _witnessed;
     private readonly EpochTracker _epochTracker;
     private readonly TaskCompletionSource _enough = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _quorum = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,14 +27,14 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         _options = options;
         var genesis = options.Genesis;
-        Witnessed = new WitnessedEpochs(options);
-        var trusted = Witnessed.Chain;
+        _witnessed = new WitnessedEpochs(options);
+        var trusted = _witnessed.Chain;
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
         UnsignedClient = identity?.Client;
         Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
         Addresses = new AddressResolver(options, Links);
-        _epochTracker = new EpochTracker(trusted, Links, options.TimeProvider);
+        _epochTracker = new EpochTracker(_witnessed, Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
         Subscriptions = new Subscriptions(options, Links);
         _timer = new TickTimer(options.TimeProvider, options.ResendAfter, Tick);
@@ -65,7 +66,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public Subscriptions Subscriptions { get; }
 
-    public WitnessedEpochs Witnessed { get; }
+    /// <summary>Why the client may be unable to connect, or what to do about it; null if nothing suggests either.</summary>
+    public string? Advice => _epochTracker.Dispute ?? _witnessed.Advice(Links.Latest);
 
     public EpochChain Epochs => _epochTracker.Chain;
 
@@ -86,7 +88,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems, Witnessed.Advice(Links.Latest));
+            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems, Advice);
         }
 
         if (!Format.HasSignedCommands)
@@ -129,8 +131,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     /// </remarks>
     public string? WhyOutdated(EpochLinks epoch)
     {
-        if (Links.Latest.Epoch > epoch.Epoch || _epochTracker.IsComparing)
-            return $"epoch {epoch.Epoch.Number} ended during the request: try again";
+        if (Links.Latest != epoch || _epochTracker.IsComparing)
+            return _epochTracker.Dispute ?? $"epoch {epoch.Epoch.Number} ended during the request: try again";
         var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch).ToList();
         var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
             || (ahead.Count > 0 && epoch.All.Except(ahead).Count(link => link.IsUp) < epoch.Committee.OneHonest);
@@ -157,8 +159,6 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public void LinkUp(ReplicaLink link)
     {
-        if (Witnessed.Hear(link) is { } retry && !_enough.TrySetException(new LostHistoryException(retry)))
-            TellHistoryChanged(retry.KeptEpochs!.Latest.Epoch.Next);
         Commands.LinkUp(link);
         Queries.LinkUp(link);
         TryEnterLaterEpoch();
@@ -199,8 +199,6 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public bool HandoversCame(ReplicaLink link, Epoch since, Handovers handovers)
     {
         var isProven = _epochTracker.Take(link, since, handovers);
-        if (_epochTracker.Conflict is { } conflict)
-            _enough.TrySetException(new HotStuffClientException(ClientFailure.WrongChain, $"{conflict}; {Genesis.AskForRecentFile}"));
         TryEnterLaterEpoch();
         return isProven;
     }
@@ -216,7 +214,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         await Addresses.DisposeAsync();
         await Links.DisposeAsync();
         Commands.Dispose();
-        await Witnessed.Saved;
+        await _witnessed.Saved;
     }
 
     private static EpochConfiguration? ReadGuide(ClientOptions options)
@@ -267,12 +265,13 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
-        Witnessed.Observe(Links.Latest, Epochs);
+        if (_epochTracker.Conflict is { } conflict)
+            _enough.TrySetException(new HotStuffClientException(ClientFailure.WrongChain, $"{conflict}; {Genesis.AskForRecentFile}"));
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
-        if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch)
+        if (Links.Latest is var latest && latest != Links.Current && Commands.Enter(latest) is { } left)
         {
-            HandleSalvages(left: Commands.Enter(latest), latest.Epoch);
+            HandleSalvages(left, latest.Configuration);
             Subscriptions.EndAll();
             Commands.RefreshGrant();
         }
@@ -287,14 +286,15 @@ internal sealed class ClusterConnection : IAsyncDisposable
             _quorum.TrySetResult();
     }
 
-    private void HandleSalvages(Epoch left, Epoch entered)
+    private void HandleSalvages(Epoch left, EpochConfiguration entered)
     {
-        var epochs = EpochsUpTo(entered);
         // A client that is still connecting has seen nothing of the earlier history.
-        for (var epoch = left.Next; epoch <= entered && _enough.Task.IsCompletedSuccessfully; epoch = epoch.Next)
+        if (!_enough.Task.IsCompletedSuccessfully)
+            return;
+        var salvages = EpochsUpTo(entered.Epoch).All.Where(epoch => epoch.Epoch > left && epoch.Salvage is not null);
+        // A restore may also have given up the epoch that the client was in.
+        foreach (var salvaged in _epochTracker.TakeLoss() ? salvages.DefaultIfEmpty(entered) : salvages)
         {
-            if (epochs.Find(epoch) is not { Salvage: not null } salvaged)
-                continue;
             Commands.RenewSession();
             TellHistoryChanged(salvaged.Epoch);
         }

@@ -308,19 +308,19 @@ internal sealed class CommandPipeline : IDisposable
     }
 
     /// <summary>
-    /// Enters a later epoch and resends commands in flight, since votes from different epochs cannot be combined. Replicas deduplicate.
-    /// Returns the epoch that the client was in.
+    /// Enters the latest epoch and resends commands in flight, since votes from different epochs cannot be combined. Replicas deduplicate.
+    /// Returns the epoch that the client was in; null if another thread enters this epoch or a newer one.
     /// </summary>
-    public Epoch Enter(EpochLinks next)
+    public Epoch? Enter(EpochLinks next)
     {
         Epoch left;
         List<(ReplicaLink Link, Replies Replies)> early;
         var deliveries = new Deliveries();
         lock (_lock)
         {
+            if (next == _links.Current || next != _links.Latest)
+                return null;
             left = _links.Current.Epoch;
-            if (next.Epoch <= left)
-                return left;
             _links.Enter(next);
             _epochLeft.TrySetResult();
             _epochLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -328,7 +328,7 @@ internal sealed class CommandPipeline : IDisposable
             _window.MaxSpan = next.Configuration.Limits.ClientWindow;
             _window.Replicas = next.Committee.Size;
             _window.RollBackTo(next.Start);
-            _heights.Enter(next.Committee, next.Start, next.Configuration.Limits.History);
+            _heights.Enter(next.Committee, next.Start, next.Configuration.Limits);
             _sender.ClearRejections();
             _limits.Update(next);
             _admission.AbandonOversized(_limits.MaxCommandBytes, deliveries);
@@ -513,8 +513,11 @@ internal sealed class CommandPipeline : IDisposable
     private void TakeHeight(ReplicaLink link)
     {
         // A salvage may have rolled the chain back below an earlier epoch's height.
-        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch)
+        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch
+            && !_links.Current.IsInOtherHistory(link))
+        {
             _heights.Report(_links.Current.PositionOf(link), WireValues.Height(welcome.Height));
+        }
     }
 
     private void SignAgain(PendingSegment segment, int position, Height height)

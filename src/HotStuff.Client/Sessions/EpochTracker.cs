@@ -9,10 +9,10 @@ namespace HotStuff.Client.Sessions;
 /// may supply them. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Retired keys can certify a second history. So a client that is connecting compares the handovers of the replicas that it starts with,
-/// and follows none if two conflict. After that it keeps its history.
+/// Retired keys and restores can both certify a second history. So each replica proves its own chain, a client that is connecting compares
+/// them before it follows any, and <see cref="HistoryChoice"/> decides.
 /// </remarks>
-internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvider time)
+internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, TimeProvider time)
 {
     // How long a comparison waits for silent replicas, if no quorum agrees. It counts from the last new epoch, because a long history
     // takes several responses. Epochs that are known already do not count, or a replica could stall the client by sending them slowly.
@@ -20,44 +20,61 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
 
     private readonly Lock _lock = new();
 
-    // The epoch up to which each replica has proven the candidate.
-    private readonly Dictionary<ReplicaLink, Epoch> _proven = [];
-    private volatile EpochChain _chain = chain;
-    private volatile EpochChain _candidate = chain;
+    // What each replica has proven beyond or beside the client's chain, and on which connection.
+    private readonly Dictionary<ReplicaLink, (EpochChain Chain, Welcome? On)> _proofs = [];
+    private volatile EpochChain _chain = witnessed.Chain;
+    private volatile Hesitation _hesitation;
     private volatile bool _compares = true;
+    private volatile bool _isConnected;
+    private bool _hasLostEpochs;
+    private Epoch _highest;
     private long? _comparedSince;
 
-    /// <summary>Describes two conflicting histories; null if there is only one.</summary>
-    public string? Conflict { get; private set; }
+    /// <inheritdoc cref="HistoryChoice.Dispute"/>
+    public string? Dispute { get; private set; }
 
-    /// <summary>Whether a later epoch is verified, but not yet followed.</summary>
-    public bool IsComparing => _candidate != _chain;
+    /// <summary>Describes two conflicting histories; null if there is only one.</summary>
+    public string? Conflict => _hesitation == Hesitation.Conflict ? Dispute : null;
+
+    /// <summary>Whether a later epoch is verified, and neither followed nor ruled out yet.</summary>
+    public bool IsComparing => _hesitation != Hesitation.None;
 
     public EpochChain Chain => _chain;
 
-    /// <summary>The epochs up to and including one that the client has entered.</summary>
+    public bool IsUpToDate
+    {
+        get
+        {
+            lock (_lock)
+                return !IsComparing && !links.Kept.Any(OwesProof);
+        }
+    }
+
+    /// <summary>The epochs up to and including one that the client has entered, unless a restore has just given that one up.</summary>
     public EpochChain UpTo(Epoch epoch)
     {
         // Take the lock to wait for an update in progress: the client may enter an epoch just before _chain is updated.
         lock (_lock)
-            return _chain.UpTo(epoch);
+            return epoch < _chain.Latest.Epoch ? _chain.UpTo(epoch) : _chain;
     }
 
-    public bool IsUpToDate => !IsComparing && links.Kept.All(link => link.ClaimedEpoch <= _chain.Latest.Epoch);
+    /// <summary>From now on, follows an ordinary handover at once.</summary>
+    public void NoteConnected() => (_compares, _isConnected) = (false, true);
 
-    /// <summary>From now on, follows each handover at once.</summary>
-    public void NoteConnected() => _compares = false;
+    /// <summary>Whether the connected client has given up epochs since the last call.</summary>
+    public bool TakeLoss() => Interlocked.Exchange(ref _hasLostEpochs, false);
 
-    /// <summary>Asks the replicas that claim a later epoch, and ends a comparison that is complete. Also called periodically.</summary>
+    /// <summary>Asks the replicas that claim an unproven epoch, and ends a comparison that is complete. Also called periodically.</summary>
     public void Ask()
     {
-        if (IsUpToDate)
-            return;
         lock (_lock)
         {
-            FollowCandidate();
-            foreach (var link in links.Kept.Where(link => Conflict is null && link.ClaimedEpoch > ProvenBy(link)))
-                link.TryAskHandovers(ProvenBy(link));
+            if (witnessed.TakeDenials(links.Latest, _chain, _isConnected) is { } kept)
+                ReturnTo(kept);
+            Choose();
+            witnessed.Observe(links.Latest, _chain);
+            foreach (var link in links.Kept.Where(link => Conflict is null && OwesProof(link)))
+                link.TryAskHandovers(ProvenBy(link).Latest.Epoch);
         }
     }
 
@@ -66,44 +83,85 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
     {
         lock (_lock)
         {
-            var proven = since;
+            // The client has changed its history since it asked, and will ask again.
+            var (proven, epoch) = (ProvenBy(link), since);
+            if (proven.Latest.Epoch < since)
+                return true;
             foreach (var encoded in handovers.Encoded)
             {
-                if (HandoverCodec.TryDecode(encoded.Memory) is not { } handover || handover.End.Epoch != proven)
-                    break;
-                if (_candidate.Merge([handover], out _) is not { } longer)
+                if (HandoverCodec.TryDecode(encoded.Memory) is not { } handover || handover.End.Epoch != epoch
+                    || (FindVerified(handover.End.Statement, proven) ?? proven.UpTo(epoch).Follow(handover)) is not { } longer)
                 {
-                    Conflict ??= _compares ? _candidate.ConflictWith(handover) : null;
                     break;
                 }
 
-                if (longer != _candidate)
-                    _comparedSince = null;
-                (_candidate, proven) = (longer, proven.Next);
+                (proven, epoch) = (longer, epoch.Next);
             }
 
-            if (IsComparing)
-                _proven[link] = proven;
-            FollowCandidate();
-            return proven > since;
+            if (epoch == since)
+                return false;
+            if (epoch > _highest)
+                (_highest, _comparedSince) = (epoch, null);
+            _proofs[link] = (proven.UpTo(epoch), link.Welcome);
+            Choose();
+            return true;
         }
     }
 
-    private Epoch ProvenBy(ReplicaLink link) => _proven.GetValueOrDefault(link, _chain.Latest.Epoch);
+    private EpochChain? FindVerified(EndStatement end, EpochChain before) => _proofs.Values.Select(proof => proof.Chain)
+        .Prepend(_chain).Prepend(before)
+        .FirstOrDefault(known => known.History.EndOf(end.Epoch) == end && !(known.ForkWith(before) < end.Epoch));
 
-    private void FollowCandidate()
+    private EpochChain ProvenBy(ReplicaLink link) => _proofs.TryGetValue(link, out var proof) ? proof.Chain : _chain;
+
+    private bool OwesProof(ReplicaLink link) => link.ClaimedEpoch > ProvenBy(link).Latest.Epoch && link.ForkWith(_chain) is null;
+
+    // A connected client keeps its validators until it has verified their history, because the earlier ones may have retired.
+    private void ReturnTo(EpochChain kept)
     {
-        if (!IsComparing || Conflict is not null || (_compares && !IsCompared()))
-            return;
-        // Update the links first: a thread that sees IsUpToDate must find them.
-        links.Follow(_candidate);
-        (_chain, _compares) = (_candidate, false);
-        _proven.Clear();
+        if (!_isConnected)
+            links.Follow(kept);
+        (_chain, _hasLostEpochs, _compares, _highest) = (kept, _isConnected, !_isConnected, kept.Latest.Epoch);
     }
 
-    private bool IsCompared() => time.GetElapsedTime(_comparedSince ??= time.GetTimestamp()) >= MaxComparison
-        || links.Kept.All(link => link.Tried.IsCompleted && link.ClaimedEpoch <= ProvenBy(link))
-        || ((links.Next ?? links.Latest) is var start
-            && start.All.Count(link => ProvenBy(link) == _candidate.Latest.Epoch && link.ClaimedEpoch <= ProvenBy(link))
-                >= start.Committee.Quorum);
+    private void Choose()
+    {
+        DropObsoleteProofs();
+        if (Conflict is not null || (_proofs.Count == 0 && !IsComparing))
+            return;
+        var validators = links.Next ?? links.Latest;
+        var hasHeardAll = time.GetElapsedTime(_comparedSince ??= time.GetTimestamp()) >= MaxComparison
+            || links.Kept.All(link => link.Tried.IsCompleted && !OwesProof(link));
+        var choice = new HistoryChoice(validators, [.. _proofs.Select(one => (one.Key, one.Value.Chain))], _isConnected, hasHeardAll);
+        var chosen = choice.Extend(_chain);
+        var hesitation = choice.Hesitation;
+        if (chosen != _chain && _compares && hesitation != Hesitation.Conflict && !hasHeardAll && !HasQuorum(chosen, validators))
+            hesitation = Hesitation.Comparing;
+        if (chosen != _chain && (_isConnected || hesitation == Hesitation.None))
+        {
+            // Update the links first: a thread that sees the new chain must find them.
+            links.Follow(chosen);
+            (_chain, _compares) = (chosen, false);
+            DropObsoleteProofs();
+        }
+
+        (Dispute, _hesitation) = (choice.Dispute, hesitation);
+    }
+
+    private bool HasQuorum(EpochChain chosen, EpochLinks validators) =>
+        validators.All.Count(link => ProvenBy(link).End?.Statement == chosen.End!.Statement && !OwesProof(link))
+        >= validators.Committee.Quorum;
+
+    // A replica that connects again may have been restored meanwhile.
+    private void DropObsoleteProofs()
+    {
+        foreach (var (link, (proven, on)) in _proofs)
+        {
+            if (!links.Kept.Contains(link) || (link.Welcome is { } welcome && !ReferenceEquals(welcome, on))
+                || (proven.Latest.Epoch <= _chain.Latest.Epoch && proven.ForkWith(_chain) is null))
+            {
+                _proofs.Remove(link);
+            }
+        }
+    }
 }

@@ -98,7 +98,7 @@ internal sealed class LinkPool : IAsyncDisposable
     {
         lock (_lock)
         {
-            _latest = LinksTo(chain.Latest, chain.End!.Statement.Height);
+            _latest = LinksTo(chain.Latest, chain.End?.Statement.Height ?? Height.Genesis);
             KeepNeeded();
         }
     }
@@ -258,6 +258,10 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
 
     /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
     public Height Start => start;
+
+    /// <summary>Whether a replica has reached this epoch's number in another history, so that none of its answers counts.</summary>
+    public bool IsInOtherHistory(ReplicaLink link) => link.Welcome is { } welcome && link.ClaimedEpoch >= Epoch
+        && WireValues.History(welcome.HistoryId) != configuration.Limits.HistoryId;
 
     /// <summary>The link's committee position; negative if absent.</summary>
     public int PositionOf(ReplicaLink link) =>

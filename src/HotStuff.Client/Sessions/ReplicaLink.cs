@@ -33,6 +33,7 @@ internal sealed class ReplicaLink(
     private volatile Connection? _connection;
     private volatile FrameSender? _sender;
     private volatile Asked? _asked;
+    private volatile Welcome? _lastWelcome;
     private long _claimedEpoch;
     private long _repliedAt;
 
@@ -81,6 +82,9 @@ internal sealed class ReplicaLink(
 
     public Welcome? Welcome => _connection?.Welcome;
 
+    /// <summary>The epoch in which the replica waited for a salvage when it was last connected, if it did.</summary>
+    public Epoch? RestoredIn => _lastWelcome is { IsRestored: true } last ? WireValues.Epoch(last.Epoch) : null;
+
     /// <summary>The last attempt's rejection, or null.</summary>
     public Refused? Refusal { get; private set; }
 
@@ -109,6 +113,9 @@ internal sealed class ReplicaLink(
 
     public bool IsTo(Validator other) => other.Replica == Replica && other.IdentityKey == _validator.IdentityKey;
 
+    /// <inheritdoc cref="HistoryMarks.FirstDifference"/>
+    public Epoch? ForkWith(EpochChain chain) => Welcome is { } welcome ? HistoryMarks.FirstDifference(chain, welcome) : null;
+
     public bool TryAskHandovers(Epoch since)
     {
         if (IsAsked || _sender is not { } sender)
@@ -117,13 +124,13 @@ internal sealed class ReplicaLink(
         return sender.TrySend(FrameType.HandoversRequest, new HandoversRequest { Since = (ulong)since.Number });
     }
 
-    /// <summary>Opens a session, if connected. All later commands must belong to it.</summary>
+    /// <summary>Opens a session, if connected in the session's history. All later commands must belong to it.</summary>
     public void Open(ClientIdentity identity)
     {
         if (_connection is not { } connection)
             return;
-        var open = identity.Open(Replica, connection.Welcome.Nonce);
-        connection.HasSession = open is null || connection.Sender.TrySend(FrameType.OpenSession, open);
+        connection.HasSession = identity.IsOf(WireValues.History(connection.Welcome.HistoryId))
+            && (identity.Open(Replica, connection.Welcome.Nonce) is not { } open || connection.Sender.TrySend(FrameType.OpenSession, open));
     }
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -169,7 +176,7 @@ internal sealed class ReplicaLink(
                 hello.FollowsEpochs = true;
                 hello.TakesQueryReplies = true;
                 hello.MarksReceipts = true;
-                hello.KnownEpochs = (ulong)handler.Witnessed.Chain.Latest.Epoch.Number + 1;
+                hello.KnownEpochs = (ulong)handler.Epochs.Latest.Epoch.Number + 1;
                 sender.TrySend(FrameType.Hello, hello);
                 return await ReadAsync(connection, sender, handshaking.Token, cancellation);
             }
@@ -378,6 +385,7 @@ internal sealed class ReplicaLink(
         ReplyKeys.Reset();
         Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
+        _lastWelcome = welcome;
         handler.LinkUp(this);
         _attempts.First.TrySetResult();
         return true;

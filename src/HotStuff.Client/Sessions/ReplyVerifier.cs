@@ -47,7 +47,7 @@ internal sealed class ReplyVerifier(
         var statement = HasReceipts
             ? SignedBytes.Reply(chain, current.Epoch, link.Replica, identity.Client, ReceiptDigests.OfList(digests))
             : SignedBytes.Reply(chain, link.Replica, identity.Client, SegmentResults.DigestOf(batch));
-        if (!link.IsAuthentic(statement, replies.Signature, replies.Mac))
+        if (!link.IsAuthentic(current.Committee.Scope.Bind(statement), replies.Signature, replies.Mac))
         {
             Interlocked.Increment(ref _badSignatures);
             return null;

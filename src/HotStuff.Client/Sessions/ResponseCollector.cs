@@ -82,7 +82,8 @@ internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, 
             if (position < 0 || _answered.Contains(position) || IsDecided)
                 return;
             _answered.Add(position);
-            Count(position, reply);
+            if (!replicas.IsInOtherHistory(from))
+                Count(position, reply);
             EndIfAllAnswered();
             if (_askOthers is null || _answered.Count < _askedFirst)
                 return;
@@ -193,7 +194,7 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
         if (KeyProofValues.Read(Replicas.Committee.Chain, replica, key, received) is not { } proof
             || proof.Epoch != Replicas.Epoch
             || proof.FindStatement(out _) is not { } statement
-            || !Replicas.Configuration.Identities.Verify(replica, statement, proof.Signatures[0].Signature))
+            || !Replicas.Configuration.Identities.Verify(replica, Replicas.Committee.Scope.Bind(statement), proof.Signatures[0].Signature))
         {
             return;
         }

@@ -87,6 +87,7 @@ internal sealed class Subscription(EpochLinks replicas, Subscribe request, Clien
         signed is { Type: (uint)FrameType.Push, Message.Length: <= MaxBytes }
         && Frame.TryParse(Parsers.PushedPage, new ReadOnlySequence<byte>(signed.Message.Memory), out var page)
         && WireValues.Epoch(page.Epoch) == replicas.Epoch
+        && WireValues.History(page.HistoryId) == replicas.Committee.HistoryId
         && page.Topic == _topic
         && (page.Session.IsEmpty || WireValues.Client(page.Session) == client)
             ? page

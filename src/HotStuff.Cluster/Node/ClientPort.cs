@@ -55,6 +55,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             {
                 History = () => epochs.Known.Chain,
                 Largest = () => epochs.Known.Largest,
+                Restored = epochs.Restored,
                 Withdraw = encoded => drafts.Withdraw(encoded, actors.Consensus),
             },
         };

@@ -351,6 +351,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.Refresh)
         {
             Warn = line => opened.System.Log.Error("{0}", line),
+            Note = line => opened.System.Log.Warning("{0}", line),
+            Certified = () => _epochs.Certified,
             Owners = () => NodeOwners.Of(_system),
         };
     }

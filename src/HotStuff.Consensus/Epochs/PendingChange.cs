@@ -4,6 +4,9 @@ namespace HotStuff.Consensus;
 internal sealed class PendingChange(
     ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, SalvageRules salvage, Outbox outbox)
 {
+    // The view of the last salvage decision that each validator has forwarded, and so follows.
+    private readonly Dictionary<ReplicaId, View> _followed = [];
+
     // Whether the change was submitted locally.
     private bool _isOwn;
 
@@ -15,7 +18,7 @@ internal sealed class PendingChange(
     /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
     /// salvage replaces the pending change, which may be stuck.
     /// </summary>
-    public bool Take(CommandSegment change, bool isForwarded)
+    public bool Take(CommandSegment change, bool isForwarded, ReplicaId? sender)
     {
         // The change may have been verified in another epoch.
         if (tree.IsEpochClosed || EpochChange.NextOf(change) != setup.Committee.Epoch.Next)
@@ -25,7 +28,9 @@ internal sealed class PendingChange(
             return false;
         if (Batch?.BodyDigest == change.BodyDigest && (isForwarded || _isOwn))
             return true;
-        (Batch, _isOwn, salvage.Decision) = (change, !isForwarded, decision);
+        if (decision is not null && !salvage.MayFollow(decision, CountFollowers(decision, sender) >= setup.Committee.OneHonest))
+            return false;
+        (Batch, _isOwn, salvage.Views.Decision) = (change, !isForwarded, decision);
         Forward();
         return true;
     }
@@ -52,4 +57,11 @@ internal sealed class PendingChange(
     }
 
     public void Drop() => Batch = null;
+
+    private int CountFollowers(Salvage decision, ReplicaId? sender)
+    {
+        if (sender is { } peer && setup.Committee.Contains(peer))
+            _followed[peer] = decision.View;
+        return _followed.Values.Count(view => view == decision.View);
+    }
 }

@@ -15,6 +15,9 @@ namespace HotStuff.Consensus;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Salvage(View View, QuorumCertificate From)
 {
+    /// <summary>The number of views that belong to one decision: more than replicas pass while the operators collect approvals.</summary>
+    internal const int Views = 1_000_000;
+
     private const int Header = 1 + 18 + 8;
 
     /// <summary>Lowest salvage view: 3,500 years away at 10,000 views a second.</summary>
@@ -46,6 +49,9 @@ public sealed record Salvage(View View, QuorumCertificate From)
         writer.Int64(View.Number);
         return [.. encoded, .. CertificateCodec.Encode(From)];
     }
+
+    /// <summary>The id of the history that this decision begins. Its view is a time, so no earlier restore has had that id.</summary>
+    internal Digest HistoryAfter(Digest previous) => Digest.Of([.. "hotstuff/history/1"u8, .. previous.ToArray(), .. Encode()]);
 
     /// <summary>Consumes an unverified decision from untrusted bytes; null if absent.</summary>
     public static Salvage? TryRead(ref ReadOnlyMemory<byte> encoded)

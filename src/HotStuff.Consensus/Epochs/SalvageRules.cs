@@ -9,8 +9,10 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
     // The view to which a salvage decision made this process skip. The safety record covers all signatures from that view on.
     private View _skippedTo;
 
+    public SalvageViews Views { get; } = new(safety);
+
     /// <summary>The operators' salvage decision, if the pending epoch change carries one.</summary>
-    public Salvage? Decision { get; set; }
+    public Salvage? Decision => Views.Decision;
 
     /// <inheritdoc cref="Replica.HighestCertified"/>
     public QuorumCertificate? HighestCertified =>
@@ -29,6 +31,18 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
     public bool EndsRecovery(View highestLost, View current) =>
         Decision is { } salvage && highestLost != View.Genesis && highestLost < salvage.View.Previous
         && (current < salvage.View.Previous || _skippedTo == salvage.View);
+
+    /// <summary>
+    /// Whether to follow an approved decision. Approvals never expire, so a restore also needs this replica's owner to have restored it
+    /// before the decision, or f+1 validators that follow it. A replica beyond its block could never vote for it.
+    /// </summary>
+    public bool MayFollow(Salvage decision, bool isFollowedByPeers)
+    {
+        return !(decision.View <= Views.RestoredAt) && (!decision.IsExact
+            || ((Views.RestoredAt is not null || isFollowedByPeers) && !IsBeyond(safety.HighQc.View) && !IsBeyond(tree.Root.View)));
+
+        bool IsBeyond(View view) => view > decision.From.View && view < Salvage.FirstView;
+    }
 
     /// <summary>Applies a new decision to the lock; false if there is none.</summary>
     public bool TryApply()
@@ -65,7 +79,7 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
     /// </summary>
     public bool Abandons(View view, BlockId block) => view < Salvage.FirstView
         && (Decision is { } salvage
-            ? salvage.IsExact && view >= salvage.From.View && block != salvage.From.Block
+            ? (salvage.IsExact || Views.AwaitedDecision) && view >= salvage.From.View && block != salvage.From.Block
             : safety.Record.Floor >= Salvage.FirstView && block != safety.HighQc.Block);
 
     /// <summary>

@@ -8,7 +8,7 @@ namespace HotStuff.Consensus;
 /// It keeps its own account of what was signed and written, and shares no decision with <see cref="SafetyRules"/>, so that one bug cannot
 /// defeat both. Those rules reject every input that would fail a check here, so no peer can stop the replica.
 /// </remarks>
-internal sealed class SafetyGuard(ChainId chain, IReplicaSigner signer, SafetyRecord stored, bool isTrusted)
+internal sealed class SafetyGuard(SigningScope scope, IReplicaSigner signer, SafetyRecord stored, bool isTrusted)
 {
     /// <summary>The start of every message about a violation.</summary>
     public const string Failure = "safety check failed";
@@ -28,7 +28,7 @@ internal sealed class SafetyGuard(ChainId chain, IReplicaSigner signer, SafetyRe
         CheckSigning("vote", vote, _lastVote);
         if (vote.View <= _written.HighestComplaint)
             Stop($"sign the vote {vote} after its complaint about {_written.HighestComplaint}");
-        var signature = signer.SignShare(SignedBytes.Vote(chain, vote));
+        var signature = signer.SignShare(scope.Vote(vote));
         // If the signer refuses, the rules may still vote for another block.
         if (signature != Signature.None)
             _lastVote = vote;
@@ -38,7 +38,7 @@ internal sealed class SafetyGuard(ChainId chain, IReplicaSigner signer, SafetyRe
     public Signature SignProposal(VoteStatement proposal)
     {
         CheckSigning("proposal", proposal, _lastProposal);
-        var signature = signer.Sign(SignedBytes.Proposal(chain, proposal.Epoch, proposal.View, proposal.Block));
+        var signature = signer.Sign(scope.Proposal(proposal.Epoch, proposal.View, proposal.Block));
         if (signature != Signature.None)
             _lastProposal = proposal;
         return signature;

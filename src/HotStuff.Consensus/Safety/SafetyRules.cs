@@ -50,7 +50,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     public bool IsBelowFloor => Record.Floor > View.Genesis && HighQc.View <= Record.Floor;
 
     /// <summary>Checks each vote and proposal again, and has it signed. A replica supplies the guard that also sees its effects.</summary>
-    internal SafetyGuard Guard { get; init; } = new(committee.Chain, signer, record, isTrusted: true);
+    internal SafetyGuard Guard { get; init; } = new(committee.Scope, signer, record, isTrusted: true);
 
     internal bool HasReplacedLock => _lowestJustifyView is not null;
 
@@ -183,7 +183,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     public Complaint? SignComplaint(View view)
     {
         var statement = new ComplaintStatement(Record.Epoch, view);
-        var signature = signer.SignShare(SignedBytes.Complaint(committee.Chain, statement));
+        var signature = signer.SignShare(committee.Scope.Complaint(statement));
         if (signature == Signature.None)
             return null;
         if (view > Record.HighestComplaint)
@@ -217,8 +217,8 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
         }
 
         var complaint = new ComplaintStatement(Record.Epoch, view.Previous);
-        var share = signer.SignShare(SignedBytes.Complaint(committee.Chain, complaint));
-        var signature = signer.Sign(SignedBytes.Status(committee.Chain, Record.Epoch, view, Record.LastVoted));
+        var share = signer.SignShare(committee.Scope.Complaint(complaint));
+        var signature = signer.Sign(committee.Scope.Status(Record.Epoch, view, Record.LastVoted));
         if (share == Signature.None || signature == Signature.None)
             return null;
         if (complaint.View > Record.HighestComplaint)
@@ -232,7 +232,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
 
     /// <summary>Signs an end share. Always safe, because the committed closing block is unique and final.</summary>
     public EndShare SignEnd(EndStatement statement) =>
-        new(statement, new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(committee.Chain, statement))));
+        new(statement, new SignatureShare(signer.Replica, signer.SignShare(committee.Scope.End(statement))));
 
     private Refusal? CheckVote(VoteStatement statement) =>
         statement.Epoch != Record.Epoch ? Refusal.WrongEpoch

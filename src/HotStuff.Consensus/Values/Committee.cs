@@ -79,6 +79,11 @@ public sealed record Committee
     /// <summary>All validators, in order.</summary>
     public IEnumerable<ReplicaId> Members => _members.IsEmpty ? Enumerable.Range(0, Size).Select(i => new ReplicaId(i)) : _members;
 
+    /// <inheritdoc cref="ProtocolLimits.HistoryId"/>
+    internal Digest HistoryId { get; init; }
+
+    internal SigningScope Scope => new(Chain, HistoryId);
+
     /// <summary>Whether <paramref name="replica"/> is a validator.</summary>
     public bool Contains(ReplicaId replica) => PositionOf(replica) >= 0;
 
@@ -96,7 +101,7 @@ public sealed record Committee
     /// <inheritdoc/>
     public bool Equals(Committee? other) =>
         other is not null && Chain == other.Chain && Epoch == other.Epoch && Size == other.Size && Resilience == other.Resilience
-        && _members.SequenceEqual(other._members);
+        && HistoryId == other.HistoryId && _members.SequenceEqual(other._members);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Chain, Epoch, Size);

@@ -180,15 +180,11 @@ public readonly record struct ClientId(UInt128 Value) : IComparable<ClientId>
     /// <summary>The whole id, as receipts, exports and operators' views spell it. A client could match a shorter form.</summary>
     internal string ToHex() => Value.ToString("x32", null);
 
-    /// <summary>Binds a derived id to a <see cref="ProtocolLimits.History"/>. History 0 leaves it unchanged.</summary>
-    internal ClientId In(int history) => new(Value ^ (uint)history);
+    /// <summary>Binds a derived id to a history by its <see cref="ProtocolLimits.SessionMark"/>. Zero leaves it unchanged.</summary>
+    internal ClientId In(ulong mark) => new(Value ^ mark);
 
-    /// <summary>The history in which this id belongs to a session key; null if it does not belong to the key.</summary>
-    internal int? HistoryOf(ChainId chain, ReadOnlySpan<byte> sessionKey) =>
-        (Value ^ Of(chain, Birth, sessionKey).Value) is var history && history <= int.MaxValue ? (int)history : null;
-
-    /// <summary>Whether this id belongs to a session key in any history up to the given one.</summary>
-    internal bool BelongsTo(ChainId chain, ReadOnlySpan<byte> sessionKey, int history) => HistoryOf(chain, sessionKey) <= history;
+    /// <summary>The mark with which this id belongs to a session key. For any other key, it is the mark of no history.</summary>
+    internal UInt128 MarkFor(ChainId chain, ReadOnlySpan<byte> sessionKey) => Value ^ Of(chain, Birth, sessionKey).Value;
 
     /// <summary>
     /// Randomized per process against hash flooding. Uses 32-bit parts, because <see cref="HashCode"/> mixes only the XOR of a 64-bit

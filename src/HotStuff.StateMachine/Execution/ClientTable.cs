@@ -111,6 +111,8 @@ public sealed class ClientTable
         _limits = limits;
         HistoryLedger = HistoryLedger.Under(limits, HistoryLedger);
         AdoptAuthorities(height.Number);
+        foreach (var revocation in limits.Revoked.All)
+            Access?.Add(revocation);
         _results = new ReplyWriter(limits);
         while (_sessions.Count > limits.MaxSessions)
             EvictOne();
@@ -241,7 +243,7 @@ public sealed class ClientTable
     }
 
     private bool IsOfLostHistory(CommandSegment segment) =>
-        _limits.History > 0 && segment.Proof is { } proof && segment.Client.HistoryOf(Chain, proof.SessionKey.Span) != _limits.History;
+        _limits.History > 0 && segment.Proof is { } proof && segment.Client.MarkFor(Chain, proof.SessionKey.Span) != _limits.SessionMark;
 
     private bool MayHaveBeenEvicted(CommandSegment segment) =>
         segment.Client.Birth.Number <= _forgottenBirth && _shares?.StartsNewSession(segment) != true;

@@ -71,6 +71,8 @@ public sealed partial class ReplicatedState
     /// <inheritdoc cref="ClientTable.HistoryLedger"/>
     internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;
 
+    internal IEnumerable<Revocation> Revocations => _clients.Access?.Revocations ?? [];
+
     /// <summary>The height of the last block executed.</summary>
     public Height Height => Last?.Height ?? Height.Genesis;
 

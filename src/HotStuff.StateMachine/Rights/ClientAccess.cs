@@ -34,6 +34,12 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
     public bool IsSeparated { get; set; }
 
+    public IEnumerable<Revocation> Revocations => _revokedForAll.All.Select(key => new Revocation(key, null))
+        .Concat(_revokedBy.SelectMany(list => list.Value.All.Select(key => new Revocation(key, list.Key))));
+
+    /// <summary>Applies a revocation that the owners have approved with a salvage.</summary>
+    public void Add(Revocation revocation) => ListOf(revocation.Authority).Add(Convert.FromHexString(revocation.Key));
+
     /// <summary>Returns why a grant is invalid at the given time, or null if it is valid.</summary>
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
@@ -119,6 +125,10 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         return !reader.Failed && authorities >= 0;
     }
 
+    private RevokedKeys ListOf(string? authority) => !IsSeparated || authority is null
+        ? _revokedForAll
+        : _revokedBy.GetValueOrDefault(authority) ?? (_revokedBy[authority] = new RevokedKeys());
+
     private bool IsRevoked(ClientGrant grant) => _revokedForAll.Contains(grant.ClientKey.Span)
         || (_revokedBy.TryGetValue(grant.AuthorityKey, out var keys) && keys.Contains(grant.ClientKey.Span));
 
@@ -157,9 +167,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         if (WhyNotRevoke(session.Grant, context.Time, key) is { } denial)
             return denial;
         var grant = session.Grant!;
-        var revoked = _revokedForAll;
-        if (IsSeparated && !_revokedBy.TryGetValue(grant.AuthorityKey, out revoked))
-            _revokedBy[grant.AuthorityKey] = revoked = new RevokedKeys();
+        var revoked = ListOf(grant.AuthorityKey);
         if (IsSeparated && revoked.Count >= MaxRevokedByAuthority && !revoked.Contains(key))
             return $"the authority of {grant.Name} has revoked as many keys as it may: replace the authority's key in a new epoch";
         revoked.Add(key);

@@ -10,6 +10,8 @@ internal sealed class RevokedKeys
 
     public int Count => _keys.Count;
 
+    public IEnumerable<string> All => _keys;
+
     public bool Contains(ReadOnlySpan<byte> key) => _keys.Count > 0 && _keys.Contains(Convert.ToHexStringLower(key));
 
     public void Add(ReadOnlySpan<byte> key) => _keys.Add(Convert.ToHexStringLower(key));

@@ -9,7 +9,7 @@ internal abstract record RecordedStatement
     {
     }
 
-    /// <summary>Parses untrusted bytes; null unless they are the canonical <see cref="SignedBytes"/> encoding for this chain.</summary>
+    /// <summary>Parses untrusted bytes; null unless they are the canonical encoding for a history of this chain.</summary>
     public static RecordedStatement? TryRead(ChainId chain, StatementKind kind, ReadOnlySpan<byte> bytes)
     {
         var reader = new CanonicalReader(bytes);
@@ -23,8 +23,9 @@ internal abstract record RecordedStatement
             : kind == StatementKind.Checkpoint ? new Checkpoint(reader.ReadCheckpoint())
             : kind == StatementKind.End ? new End(ReadEnd(ref reader))
             : null;
+        var history = reader.AtEnd ? default : reader.Digest();
         var isWhole = reader.AtEnd && epoch >= Epoch.Genesis && statement is not Vote { Statement.Phase: > Phase.Commit };
-        return isWhole && statement is not null && bytes.SequenceEqual(statement.Bytes(chain)) ? statement : null;
+        return isWhole && statement is not null && bytes.SequenceEqual(statement.Bytes(new(chain, history))) ? statement : null;
     }
 
     public static Proposal ReadProposal(ref CanonicalReader reader) =>
@@ -33,13 +34,13 @@ internal abstract record RecordedStatement
     public static EndStatement ReadEnd(ref CanonicalReader reader) => new(
         new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), new BlockId(reader.Digest()), reader.Digest());
 
-    private byte[] Bytes(ChainId chain) => this switch
+    private byte[] Bytes(SigningScope scope) => this switch
     {
-        Vote vote => SignedBytes.Vote(chain, vote.Statement),
-        Complaint complaint => SignedBytes.Complaint(chain, complaint.Statement),
-        Proposal proposal => SignedBytes.Proposal(chain, proposal.Epoch, proposal.View, proposal.Block),
-        Checkpoint checkpoint => SignedBytes.Checkpoint(chain, checkpoint.Statement),
-        End end => SignedBytes.End(chain, end.Statement),
+        Vote vote => scope.Vote(vote.Statement),
+        Complaint complaint => scope.Complaint(complaint.Statement),
+        Proposal proposal => scope.Proposal(proposal.Epoch, proposal.View, proposal.Block),
+        Checkpoint checkpoint => scope.Checkpoint(checkpoint.Statement),
+        End end => scope.End(end.Statement),
         _ => [],
     };
 

@@ -45,7 +45,7 @@ internal static class SigningRefusals
         SigningRefusal.OtherChain => "it is about another chain",
         SigningRefusal.LeftToOperators => "operators sign it with the key file (hotstuff epoch approve --key)",
         SigningRefusal.UnknownKeys => "the signer does not have the required keys",
-        SigningRefusal.EpochIsOver => "the replica has signed in a later epoch",
+        SigningRefusal.EpochIsOver => "the replica has signed in a later epoch; after a restore, start the signer with an empty record",
         SigningRefusal.AlreadyVoted => "the replica has voted in this view or a later one",
         SigningRefusal.AlreadyComplained => "the replica has complained about this view or a later one",
         SigningRefusal.AlreadyProposed => "the replica has proposed in this view or a later one",

@@ -28,6 +28,7 @@ internal static class OperatingCommands
         new("rehearse", CommandGroup.Operate, "Tests an upgrade by replaying stored blocks", () => new RehearseCommand()),
         new("backup", CommandGroup.Operate, "Writes a certified backup", () => new BackupCommand()),
         new("restore", CommandGroup.Operate, "Fills a data directory from a backup", () => new RestoreCommand()),
+        new("drill", CommandGroup.Operate, "Rehearses a restore without keys", () => new DrillCommand()),
         new("addresses", CommandGroup.Operate, "Writes new addresses into a genesis file", () => new AddressesCommand()),
         new("client-key", CommandGroup.Access, "Generates a key for a client or an authority", () => new ClientKeyCommand()),
         new("grant", CommandGroup.Access, "Grants rights to a client", () => new GrantCommand()),

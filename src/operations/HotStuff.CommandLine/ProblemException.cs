@@ -45,7 +45,8 @@ internal sealed record Ending(string Reason, int ExitCode)
         StoreException { IsWrongDirectory: true } => new($"hotstuff.data-directory: {problem.Message}", CommandLine.ExitCode.BadUsage),
         // Scripts pass unset variables as empty arguments.
         ArgumentException { ParamName: "path" } => new($"a path is empty or invalid: {problem.Message}", CommandLine.ExitCode.BadUsage),
-        HotStuffClientException or StoreException or SocketException or HsmException => new(problem.Message, CommandLine.ExitCode.Failed),
+        HotStuffClientException or StoreException or SocketException or HsmException or Consensus.AbandonedStateException =>
+            new(problem.Message, CommandLine.ExitCode.Failed),
         _ when FileErrors.Is(problem) => new(FileErrors.Describe(problem), CommandLine.ExitCode.Failed),
         _ => null,
     };

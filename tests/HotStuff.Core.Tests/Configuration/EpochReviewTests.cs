@@ -117,7 +117,8 @@ public sealed class EpochReviewTests
             ("too small for a salvage", Next with { Limits = Next.Limits with { MaxBlockBytes = 3000 } }),
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
             ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
-            ("replicas and clients up to version 0.3.0", Next with { Salvage = SomeSalvage, Limits = Next.Limits with { History = 1 } }),
+            ("an old disk can bring them back", Next with { Salvage = SomeSalvage with { IsExact = true } }),
+            ("revoked client keys", Next with { Salvage = SomeSalvage, Limits = Next.Limits with { Revoked = new([new(Alpha, null)]) } }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),
             ("may imitate another name", WithHost("b\u0435ta.example")),
         ];
@@ -125,6 +126,17 @@ public sealed class EpochReviewTests
         Assert.All(cases, one => Assert.Contains(
             EpochReview.Changes(Current, one.Terms),
             line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains(one.Warning, StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(false, "0.3.0")]
+    [InlineData(true, "0.4.0")]
+    public void The_first_salvage_of_an_older_chain_says_which_binaries_cannot_follow_it(bool isRestore, string version)
+    {
+        var old = Current with { Limits = Current.Limits with { TypedFormat = 2 } };
+        var next = Next with { Salvage = SomeSalvage, Limits = old.Limits with { History = 1, HistoryId = isRestore ? Digest.Of([1]) : default } };
+
+        Assert.Contains(EpochReview.Changes(old, next), line => line.Contains($"clients up to version {version}", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -194,6 +206,8 @@ public sealed class EpochReviewTests
         string text => [(path, $"{text}a")],
         ChainId => [(path, new ChainId(Digest.Of([1])))],
         BlockId block => [(path, new BlockId(new Digest(Convert.FromHexString($"{block.Hash.ToString()[..^4]}0000"))))],
+        Digest => [(path, Digest.Of([1]))],
+        RevocationList => [(path, new RevocationList([new(Alpha, Alpha)]))],
         Phase => [(path, Phase.Commit)],
         Signature => [(path, new Signature(new byte[] { 1 }))],
         QuorumCertificate or VoteStatement or View => Variants(value, path),

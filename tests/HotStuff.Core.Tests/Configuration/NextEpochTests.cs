@@ -121,7 +121,7 @@ public sealed class NextEpochTests
         var shares = First.Keys.Take(3).Select(key => new SignatureShare(key.Replica, key.CreateSigner().SignShare(SignedBytes.Vote(Current.ChainId, certified)))).ToList();
         var verifier = MessageVerifier.Create(Current, null);
         var certificate = verifier.Combine(certified, shares).Certificate!.Value;
-        var next = Approve(With(terms => terms with { Salvage = new Salvage(Salvage.FirstView, certificate) }), 0, 1, 2);
+        var next = Approve(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.FirstView, certificate)), 0, 1, 2);
         var change = next.ToChange(First.Genesis.Limits);
 
         Assert.NotNull(verifier.Verify(new Unverified<CommandSegment>(change)).Value);
@@ -131,12 +131,12 @@ public sealed class NextEpochTests
             new Epoch(1), EpochChange.ConfigurationOf(change), salvage: new Salvage(Salvage.FirstView.Next, certificate))));
         Assert.Null(Propose(change));
         Assert.Equal(Refusal.UnapprovedChange, Propose(
-            Approve(With(terms => terms with { Salvage = new Salvage(Salvage.FirstView, certificate) }), 0, 1).ToChange(First.Genesis.Limits)));
+            Approve(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.FirstView, certificate)), 0, 1).ToChange(First.Genesis.Limits)));
         Assert.Equal(Refusal.Malformed, Refused(new Salvage(new View(8), certificate)));
         Assert.Equal(Refusal.BadCertificate, Refused(new Salvage(Salvage.FirstView, certificate with { Signature = Signature.None })));
 
         Refusal? Refused(Salvage salvage) => verifier.Verify(new Unverified<CommandSegment>(
-            Approve(With(terms => terms with { Salvage = salvage }), 0, 1, 2).ToChange(First.Genesis.Limits))).Reason;
+            Approve(NextEpoch.Draft(Current, salvage: salvage), 0, 1, 2).ToChange(First.Genesis.Limits))).Reason;
 
         Refusal? Propose(CommandSegment proposed)
         {

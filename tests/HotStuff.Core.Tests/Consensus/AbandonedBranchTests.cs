@@ -25,13 +25,8 @@ public sealed class AbandonedBranchTests
     [Theory]
     [InlineData("proposals")]
     [InlineData("checkpoint")]
-    public void A_restored_replica_commits_nothing_before_the_owners_decide(string offered)
-    {
-        var fresh = RecoveredState.Fresh(_inputs.Committee.Chain);
-        var restored = _inputs.Started(0, recovered: fresh with { Record = fresh.Record with { Floor = Salvage.FirstView } });
-
-        Assert.Equal(Height.Genesis, CommittedAfter(offered, restored));
-    }
+    public void A_restored_replica_commits_nothing_before_the_owners_decide(string offered) =>
+        Assert.Equal(Height.Genesis, CommittedAfter(offered, RestoredAt(Salvage.FirstView)));
 
     [Fact]
     public void During_a_salvage_a_branch_that_turns_up_late_is_not_committed_by_its_own_certificates()
@@ -59,10 +54,72 @@ public sealed class AbandonedBranchTests
     public void In_the_views_of_a_salvage_no_block_with_commands_gets_a_vote(long? command, bool isVoted)
     {
         var (replica, view) = (_inputs.Started(3), Salvage.FirstView.Number);
+        Offer(replica, new Salvage(Salvage.FirstView, _lost[0].Justify), from: 1);
 
         var effects = replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view, command), _inputs.GiveUp(view - 1)));
 
         Assert.Equal(isVoted, effects.Votes().Any());
+    }
+
+    [Theory]
+    [InlineData(false, false, 1, false)]
+    [InlineData(false, false, 2, true)]
+    [InlineData(false, true, 3, false)]
+    [InlineData(true, false, 1, true)]
+    public void A_replica_follows_a_restore_only_if_its_owner_or_two_peers_say_so_and_it_has_no_later_block(
+        bool isRestored, bool isBeyond, int peers, bool follows)
+    {
+        var replica = isRestored ? RestoredAt(Salvage.FirstView) : _inputs.Started(0);
+        if (isBeyond)
+            CommittedAfter("proposals", replica);
+
+        for (var i = 0; i < 3; i++)
+            Offer(replica, new Salvage(Salvage.FirstView.Plus(10), _lost[0].Justify) { IsExact = true }, from: 1 + (i % peers));
+
+        Assert.Equal(follows, replica.Status.View > Salvage.FirstView);
+    }
+
+    [Fact]
+    public void The_certificates_of_a_rehearsed_restore_do_not_take_a_replica_into_its_views()
+    {
+        var (replica, view) = (_inputs.Started(3), Salvage.FirstView.Number);
+
+        replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view), _inputs.GiveUp(view - 1)));
+
+        Assert.Equal(new View(1), replica.Status.View);
+    }
+
+    [Fact]
+    public void A_replica_that_is_restored_again_ignores_the_decision_and_the_blocks_of_the_earlier_restore()
+    {
+        var (replica, first) = (RestoredAt(Salvage.FirstView.Plus(50)), Salvage.FirstView.Number);
+        Offer(replica, new Salvage(Salvage.FirstView, _lost[0].Justify) { IsExact = true }, from: 1);
+        Assert.Equal(new View(1), replica.Status.View);
+
+        Offer(replica, new Salvage(Salvage.FirstView.Plus(60), _lost[0].Justify) { IsExact = true }, from: 1);
+        replica.Take(_inputs, _inputs.Propose(_inputs.Chain(_inputs.Genesis, first, first + 1)[^1]));
+
+        Assert.Equal(View.Genesis, replica.Record.HighQc.View);
+    }
+
+    [Fact]
+    public void A_restored_replica_takes_no_later_block_even_if_the_decision_would_allow_that()
+    {
+        var replica = RestoredAt(Salvage.FirstView);
+        Offer(replica, new Salvage(Salvage.FirstView.Plus(10), _lost[0].Justify), from: 1);
+
+        CommittedAfter("proposals", replica);
+
+        Assert.Equal(View.Genesis, replica.Record.HighQc.View);
+    }
+
+    private static void Offer(Replica replica, Salvage decision, int from) => replica.Happens(
+        new ReplicaEvent.CommandsArrived([EpochChange.Create(new Epoch(1), new byte[1], salvage: decision)], PassedOn: true) { ForwardedBy = new(from) });
+
+    private Replica RestoredAt(View time)
+    {
+        var fresh = RecoveredState.Fresh(_inputs.Committee.Chain);
+        return _inputs.Started(0, recovered: fresh with { Record = fresh.Record with { Floor = time } });
     }
 
     private Height CommittedAfter(string offered, Replica replica)

@@ -126,7 +126,7 @@ public sealed class SafetyGuardTests
         Assert.Equal(requests, _signer.Requests);
     }
 
-    private SafetyGuard Guard(SafetyRecord stored, bool isTrusted = true) => new(_inputs.Committee.Chain, _signer, stored, isTrusted);
+    private SafetyGuard Guard(SafetyRecord stored, bool isTrusted = true) => new(_inputs.Committee.Scope, _signer, stored, isTrusted);
 
     private Vote VoteIn(long view, long content = 1) => _inputs.VoteOf(0, _inputs.Child(_inputs.Genesis, view, first: content));
 

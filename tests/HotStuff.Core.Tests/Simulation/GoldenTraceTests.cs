@@ -15,10 +15,10 @@ public class GoldenTraceTests
     [VariantTheory]
     [InlineData("chained", 4, "4f923d9f461dcb3b")]
     [InlineData("chained", 7, "3de1a179d66539d2")]
-    [InlineData("hotstuff2", 4, "a15295103e73c6b0")]
+    [InlineData("hotstuff2", 4, "6a7477b19767e8f4")]
     [InlineData("hotstuff2", 7, "9ec09ca9b810e17e")]
     [InlineData("basic", 4, "e3ab013999c019b9")]
-    [InlineData("basic", 7, "8474ec8c4484997f")]
+    [InlineData("basic", 7, "7b06b607daf8dbc7")]
     [InlineData("fast", 4, "0449837e3692b7ec")]
     [InlineData("fast", 7, "c4f747a1eb00227f")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)

@@ -122,8 +122,8 @@ internal sealed class Attacker : IBehaviour
     }
 
     private static Vote Vote(ByzantineContext self, VoteStatement statement) =>
-        new(statement, new SignatureShare(self.Signer.Replica, self.Signer.SignShare(SignedBytes.Vote(self.Committee.Chain, statement))));
+        new(statement, new SignatureShare(self.Signer.Replica, self.Signer.SignShare(self.Committee.Scope.Vote(statement))));
 
     private static Proposal Propose(ByzantineContext self, Block block) =>
-        new(block, null, self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, block.Epoch, block.View, block.Id)));
+        new(block, null, self.Signer.Sign(self.Committee.Scope.Proposal(block.Epoch, block.View, block.Id)));
 }

@@ -109,10 +109,10 @@ internal sealed class Impostors
                 var other = DefaultBlock(
                     self.Committee.Chain, block.Epoch, block.View, block.Height, block.Proposer, block.Justify,
                     [.. block.Segments.Select(instead)], block.Suspensions, block.Time);
-                var signature = self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, other.Epoch, other.View, other.Id));
+                var signature = self.Signer.Sign(self.Committee.Scope.Proposal(other.Epoch, other.View, other.Id));
                 yield return new Effect.Broadcast(new Proposal(other, proposal.EntryCertificate, signature));
                 var vote = new VoteStatement(other.Epoch, other.View, other.Id, Phase.Generic);
-                var share = new SignatureShare(self.Signer.Replica, self.Signer.SignShare(SignedBytes.Vote(self.Committee.Chain, vote)));
+                var share = new SignatureShare(self.Signer.Replica, self.Signer.SignShare(self.Committee.Scope.Vote(vote)));
                 foreach (var member in self.Committee.Members.Where(member => member != self.Signer.Replica))
                     yield return new Effect.Send(member, new Vote(vote, share));
             }

@@ -16,6 +16,9 @@ internal static class NodeHunts
         ["member: old checkpoints"] = () => SearchAll(Tactics.OldCheckpoints, plan => HasDisaster(plan) && plan.LostBlocks > 32),
         ["member: old batches"] = () => SearchAll(Tactics.OldBatches, HasDisaster),
         ["member: old disk"] = () => SearchAll(Tactics.OldDisk, HasDisaster),
+        ["member: lost epoch"] = () => SearchAll(Tactics.OldDisk, HasDisaster, mishap: Mishap.LostEpoch),
+        ["member: drill"] = () => SearchAll(default, HasDisaster, mishap: Mishap.Drill),
+        ["member: withdrawn restore"] = () => SearchAll(default, HasDisaster, mishap: Mishap.WithdrawnRestore),
         ["member: connections"] = () => SearchAll(Tactics.Connections, _ => true),
         ["member: guests"] = () => SearchAll(Tactics.Guests, _ => true),
         ["member: removal"] = () => SearchAll(default, HasAdmission),
@@ -35,12 +38,13 @@ internal static class NodeHunts
         Has(plan, NodeFaults.LifeCycle) && plan.Events[0] is LifeEvent.Admission or LifeEvent.Replacement;
 
     /// <summary>Searches the first 10,000 seeds with all faults, but runs only those whose plans have the attack.</summary>
-    private static void SearchAll(Tactics tactics, Func<NodePlan, bool> fits, string? ignored = null)
+    private static void SearchAll(Tactics tactics, Func<NodePlan, bool> fits, string? ignored = null, Mishap mishap = Mishap.None)
     {
         // The attacks need lost blocks, which a restore from the old backup alone leaves most of.
-        var spec = new NodeSpec { Replicas = null, Adjust = plan => plan with { Survivors = Survivors.None } };
+        var spec = new NodeSpec { Replicas = null, Adjust = plan => plan with { Survivors = Survivors.None, Mishap = mishap } };
         var seeds = Enumerable.Range(1, 10_000).Where(seed => NodePlan.Draw(new Dice((ulong)seed).Fork(), spec) is var plan
-            && Has(plan, NodeFaults.Member) && plan.Limits.SignedCommands && plan.Tactics.HasFlag(tactics) && fits(plan));
+            && Has(plan, NodeFaults.Member) && plan.Limits.SignedCommands && plan.Tactics.HasFlag(tactics) && fits(plan)
+            && (mishap == Mishap.None || plan.Mishap == mishap));
         foreach (var seed in seeds.Take(Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation && violation.Check != ignored)

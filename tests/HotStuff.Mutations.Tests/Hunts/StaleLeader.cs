@@ -104,7 +104,7 @@ internal sealed class StaleLeader : IBehaviour
         var statement = vote.Statement;
         if (!_votes.TryGetValue(statement, out var shares))
         {
-            var own = keys.Signers[_byzantine].SignShare(SignedBytes.Vote(keys.Committee.Chain, statement));
+            var own = keys.Signers[_byzantine].SignShare(keys.Committee.Scope.Vote(statement));
             _votes.Add(statement, shares = new() { [new ReplicaId(_byzantine)] = new SignatureShare(new ReplicaId(_byzantine), own) });
         }
 

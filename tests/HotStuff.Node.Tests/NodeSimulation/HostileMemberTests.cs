@@ -17,6 +17,15 @@ public sealed class HostileMemberTests
     public void The_old_history_ends_at_the_approved_block_although_a_member_starts_with_its_old_disk() =>
         Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).HoldsWith("lost commands", "disasters");
 
+    [Theory]
+    [InlineData(nameof(Mishap.LostEpoch), "restores to before an epoch")]
+    [InlineData(nameof(Mishap.RepeatedRestore), "restores to before an epoch")]
+    [InlineData(nameof(Mishap.Drill), "drills offered")]
+    [InlineData(nameof(Mishap.WithdrawnRestore), "withdrawn restores offered")]
+    public void A_member_gains_nothing_from_what_the_owners_have_signed_for_another_history(string mishap, string reached) =>
+        Scenario.Of(Tactics.OldDisk | Tactics.OldMessages | Tactics.OldBatches, LifeEvent.Disaster)
+            .With(plan => plan with { Mishap = Enum.Parse<Mishap>(mishap) }).HoldsWith(reached, "disasters");
+
     [Fact]
     public void A_restarted_replica_connects_although_a_member_holds_idle_connections() =>
         Scenario.Of(Tactics.Connections).HoldsWith("idle connections");

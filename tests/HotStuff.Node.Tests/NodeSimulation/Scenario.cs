@@ -42,6 +42,7 @@ internal static class Scenario
             LostBlocks = 8,
             Survivors = Survivors.None,
             LosesAddresses = false,
+            Mishap = Mishap.None,
             Faults = [.. faults.Select(kind => new PlannedFault(kind, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), SeedOf(plan)))],
         },
     };

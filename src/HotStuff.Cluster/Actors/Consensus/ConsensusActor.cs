@@ -107,9 +107,8 @@ public sealed partial class ConsensusActor : UntypedActor
                 _setup.Counters.Refused(Refusal.WrongEpoch);
                 break;
             case PeerEvent peer:
-                if (peer.Event is ReplicaEvent.EpochEndReceived { End.Value: var end })
-                    _setup.Epochs?.OnEnd(end, _interpreter.Peers);
-                Process(peer.Event);
+                if (MayFollow(peer))
+                    Process(peer.Event);
                 break;
             case OtherEpoch other:
                 _setup.Counters.Refused(Refusal.WrongEpoch);
@@ -146,6 +145,9 @@ public sealed partial class ConsensusActor : UntypedActor
                 break;
         }
     }
+
+    private bool MayFollow(PeerEvent peer) => peer.Event is not ReplicaEvent.EpochEndReceived { End.Value: var end }
+        || _setup.Epochs?.OnEnd(end, ((IOwnedTraffic)peer).Owner?.Peer, _interpreter.Peers) != false;
 
     /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
     private void OnLocalEvent(ReplicaEvent happened, IActorRef? sender)
@@ -267,6 +269,7 @@ public sealed partial class ConsensusActor : UntypedActor
             var authenticated = new ReplicaEvent.PeerProven(peer);
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
+            _setup.Epochs?.RemindOfRestores(peer, _interpreter.Peers);
         }
 
         DrainFollowUps();

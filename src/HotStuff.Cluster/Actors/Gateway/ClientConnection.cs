@@ -200,6 +200,7 @@ public sealed class ClientConnection
     {
         if (_outbox.IsStalled())
             End(ClientDisconnect.SlowReader);
+        _outbox.CheckHistory();
         _credit.Update();
     }
 

@@ -18,6 +18,9 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
 
     public EpochConfiguration Current => current();
 
+    /// <inheritdoc cref="NodeEpochs.Restored"/>
+    public Epoch? Restored { get; init; }
+
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
     public Func<ProtocolLimits> Largest { get; init; } = () => current().Limits;
 

@@ -72,8 +72,9 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             return ClientDisconnect.BadMessage;
 
         var statement = ConnectionStatements.OpenSession(options.Committee.Chain, options.Replica, client, _nonce);
-        // The client may have learned of a salvage just before this replica.
-        var hasKey = client.BelongsTo(options.Committee.Chain, open.SessionKey.Span, options.CurrentLimits.History + 1)
+        var (mark, limits) = (client.MarkFor(options.Committee.Chain, open.SessionKey.Span), options.CurrentLimits);
+        // A salvage without a history id leaves the connection open, and the client may learn of it before or after this replica.
+        var hasKey = (mark == limits.SessionMark || mark <= (uint)limits.History + 1)
             && keys.Verify(open.SessionKey.Span, statement, open.Signature.Span);
         return hasKey ? null : ClientDisconnect.BadSignature;
     }
@@ -94,11 +95,13 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
     private void SendWelcome(HotStuff.ClientProtocol.Hello hello)
     {
         var committee = options.Epochs?.Current.Committee ?? options.Committee;
-        outbox.SetFirstEpoch(committee.Epoch, hello.FollowsEpochs);
+        outbox.SetFirstEpoch(committee, hello.FollowsEpochs);
         var welcome = new Welcome
         {
             Replica = (uint)options.Replica.Index,
             Epoch = (ulong)committee.Epoch.Number,
+            HistoryId = WireValues.HistoryToWire(committee.HistoryId),
+            IsRestored = options.Epochs?.Restored == committee.Epoch,
             N = (uint)committee.Size,
             F = (uint)committee.MaxFaulty,
             MaxCommandBytes = (uint)options.CurrentLimits.MaxCommandBytes,

@@ -34,6 +34,7 @@ internal sealed class ClientOutbox(
     private readonly Lock _announcing = new();
     private bool _followsEpochs;
     private Epoch _announced;
+    private volatile Committee? _welcomed;
 
     // The client's reading progress at the last IsStalled call that saw any.
     private long _taken;
@@ -152,7 +153,8 @@ internal sealed class ClientOutbox(
     /// <summary>Sends a subscription's page, or declines if there is none. Either returns the credit of one query.</summary>
     public void Push(ulong id, SignablePage? page)
     {
-        var push = new Push { Id = id, Page = page?.TrySign(options.Signatures!.Signer, options.Committee.Chain) };
+        var signed = page?.TrySign(options.Signatures!.Signer, options.Committee.Chain, options.CurrentLimits.HistoryId);
+        var push = new Push { Id = id, Page = signed };
         // Results must not wait in the gateway for a system call per subscriber.
         OnQueued(_sender.TrySendSoon(FrameType.Push, push, options.Runtime));
         credit.ReleaseQuery();
@@ -168,18 +170,27 @@ internal sealed class ClientOutbox(
     }
 
     /// <summary>Records whether the client supports epochs, and which epoch its Welcome names.</summary>
-    public void SetFirstEpoch(Epoch epoch, bool followsEpochs)
+    public void SetFirstEpoch(Committee committee, bool followsEpochs)
     {
         lock (_announcing)
         {
             _followsEpochs = followsEpochs;
-            _announced = epoch;
+            _announced = committee.Epoch;
+            _welcomed = committee;
         }
+    }
+
+    /// <summary>Ends a connection whose history the replica has left, because its signed Welcome names that for all answers.</summary>
+    public void CheckHistory()
+    {
+        if (_welcomed is { } first && first.HistoryId != options.CurrentLimits.HistoryId)
+            disconnect(ClientDisconnect.Closed);
     }
 
     /// <summary>Announces a new epoch once, if the client supports epochs.</summary>
     public void TellEpoch(Epoch current)
     {
+        CheckHistory();
         lock (_announcing)
         {
             if (!_followsEpochs || current <= _announced)

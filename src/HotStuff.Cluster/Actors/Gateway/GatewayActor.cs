@@ -36,7 +36,7 @@ public sealed partial class GatewayActor : UntypedActor
         _describeNode = setup.DescribeNode;
         _clients = new ConnectedClients(setup, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
         _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(CreateLookup(segment)));
-        _results = new ResultSender(setup.Chain, setup.Format, setup.Signer, setup.Epoch, setup.Traces);
+        _results = new ResultSender(new(setup.Chain, setup.Limits.HistoryId), setup.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
         _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
         _crediting = setup.Time.CreateTimer(
@@ -241,7 +241,7 @@ public sealed partial class GatewayActor : UntypedActor
 
     private void OnEpoch(CurrentEpoch current)
     {
-        _results.BeginEpoch(current.Configuration.Epoch, current.Configuration.Limits.Format, current.Signer);
+        _results.BeginEpoch(current);
         _batches.Queue.Limits = current.Configuration.Limits;
         _accounts.Gateways = current.Committee.Size;
         _clients.AnnounceEpoch(current.Configuration.Epoch);

@@ -9,13 +9,14 @@ namespace HotStuff.Cluster.Clients;
 /// Sends a client's results. A frame has the replica's signature if it may become part of a receipt, or if the connection has no
 /// <see cref="ReplyKey"/>. Only the gateway actor uses it.
 /// </summary>
-internal sealed class ResultSender(ChainId chain, ChainFormat format, IReplicaSigner signer, Epoch epoch, CommandTraces? traces)
+internal sealed class ResultSender(SigningScope scope, ChainFormat format, IReplicaSigner signer, Epoch epoch, CommandTraces? traces)
 {
     /// <summary>Frame bytes per client batch, in addition to its results.</summary>
     private const int ReplyOverhead = 80;
 
     private IReplicaSigner _signer = signer;
     private ChainFormat _format = format;
+    private SigningScope _scope = scope;
 
     /// <summary>The epoch that replies name.</summary>
     public Epoch Epoch { get; private set; } = epoch;
@@ -23,11 +24,12 @@ internal sealed class ResultSender(ChainId chain, ChainFormat format, IReplicaSi
     /// <summary>The replica that replies recommend for further commands; null if clients should use all gateways.</summary>
     public ReplicaId? NextProposer { get; set; }
 
-    public void BeginEpoch(Epoch next, ChainFormat nextFormat, IReplicaSigner nextSigner)
+    public void BeginEpoch(CurrentEpoch next)
     {
-        Epoch = next;
-        _format = nextFormat;
-        _signer = nextSigner;
+        Epoch = next.Committee.Epoch;
+        _scope = next.Committee.Scope;
+        _format = next.Configuration.Limits.Format;
+        _signer = next.Signer;
     }
 
     public void Send(List<SegmentResults> results, List<ClientConnection> recipients)
@@ -89,8 +91,8 @@ internal sealed class ResultSender(ChainId chain, ChainFormat format, IReplicaSi
     private byte[] StatementOf(List<SegmentResults> frame, ReceiptTree? tree)
     {
         if (!_format.HasReceipts)
-            return SignedBytes.Reply(chain, _signer.Replica, frame[0].Client, SegmentResults.DigestOf(frame));
+            return _scope.Bind(SignedBytes.Reply(_scope.Chain, _signer.Replica, frame[0].Client, SegmentResults.DigestOf(frame)));
         var digest = tree is null ? SegmentResults.ReceiptsOf(frame) : ReceiptDigests.OfList([tree.Digest]);
-        return SignedBytes.Reply(chain, Epoch, _signer.Replica, frame[0].Client, digest);
+        return _scope.Bind(SignedBytes.Reply(_scope.Chain, Epoch, _signer.Replica, frame[0].Client, digest));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SignablePage(PageStart start, Height height, ReadOnlyMemor
     public ReadOnlyMemory<byte> Bytes => bytes;
 
     /// <summary>Null if the signer was unavailable.</summary>
-    public Signed? TrySign(IReplicaSigner signer, ChainId chain)
+    public Signed? TrySign(IReplicaSigner signer, ChainId chain, Digest history)
     {
         _signed ??= ConnectionStatements.Sign(signer, chain, ConnectionStatements.AnyConnection, FrameType.Push, new PushedPage
         {
@@ -29,6 +29,7 @@ internal sealed class SignablePage(PageStart start, Height height, ReadOnlyMemor
             Height = (ulong)height.Number,
             Page = UnsafeByteOperations.UnsafeWrap(bytes),
             Session = filteredFor is { } session ? WireValues.ToWire(session) : ByteString.Empty,
+            HistoryId = WireValues.HistoryToWire(history),
         });
         return _signed.Signature.IsEmpty ? null : _signed;
     }

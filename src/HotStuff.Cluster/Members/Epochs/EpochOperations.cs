@@ -128,6 +128,9 @@ internal sealed class EpochOperations(
             return InventedSalvage;
         }
 
+        if (next.Configuration.Salvage is { IsExact: true } && epochs.Restored != current.Epoch)
+            return "it continues a restored chain, but this replica was not restored with --lost-chain";
+
         // Without its new validators connected, the epoch might have no quorum.
         var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one)).ToList();
         var now = _time.GetElapsedTime(0);

@@ -59,7 +59,7 @@ internal sealed class EpochFactory(
 
         var shares = new ShareCache();
 #pragma warning disable RS0030 // The replica ignores this epoch's certificates once it knows the end.
-        var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion, machine);
+        var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion, machine, chain.All);
 #pragma warning restore RS0030
         var signer = signerIn(configuration);
         var opening = chain.End?.Opening ?? Block.GenesisCertificate(chain.Latest.ChainId);

@@ -51,6 +51,7 @@ internal sealed class NodeEpochs
             : signer;
         _settings = settings;
         _store = store;
+        Restored = RestoredStore.LostEpochOf(store.LoadRecord());
         LatestVersion = latestVersion;
         Certificate = new OwnCertificate(genesis.ChainId, () => _signer, _time);
         var secret = settings.Ops.SecretFile is { } file ? MemberSecret.Load(file) : null;
@@ -83,6 +84,12 @@ internal sealed class NodeEpochs
     }
 
     public KnownEpochs Known { get; }
+
+    /// <summary>The epoch in which the owner has restored this node with <c>--lost-chain</c>, if the process started in it.</summary>
+    public Epoch? Restored { get; }
+
+    /// <summary>The epochs that the peers' client ports have proven, if this node had to ask there.</summary>
+    public EpochChain? Certified => _certified;
 
     public NodeAddresses Addresses { get; }
 
@@ -252,6 +259,9 @@ internal sealed class NodeEpochs
     /// </summary>
     public bool AdmitKeysOf(EpochChain proven)
     {
+        // An old disk can still prove the epochs that a restore gives up.
+        if (proven.ForkWith(Known.Chain) is not null || (Restored == _current.Epoch && proven.Find(_current.Epoch.Next)?.Salvage is null))
+            return false;
         if (proven.Latest.Epoch > (_certified?.Latest ?? _current).Epoch)
             _certified = proven;
         return proven.Latest.Epoch > _current.Epoch;
@@ -279,6 +289,8 @@ internal sealed class NodeEpochs
     public void Enter(CurrentEpoch current)
     {
         _current = current.Configuration;
+        if (_certified?.ForkWith(Known.Chain) is not null)
+            _certified = null;
         NoteIdentities();
         NoteReplaced();
     }

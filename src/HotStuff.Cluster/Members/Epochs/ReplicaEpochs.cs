@@ -19,14 +19,25 @@ internal sealed class ReplicaEpochs(
     Action<CurrentEpoch> begun,
     Action refreshPeers)
 {
+    private static readonly TimeSpan WitnessPause = TimeSpan.FromMilliseconds(200);
+
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
     private readonly HashSet<ReplicaId> _disputing = [];
+    private readonly EndWitnesses _witnesses = new(self, RestoredStore.LostEpochOf(store.LoadRecord()));
+    private readonly Dictionary<ReplicaId, Epoch> _remindedOf = [];
     private Epoch _current = first.Configuration.Epoch;
+    private (Epoch Epoch, TimeSpan At)? _askedWitnesses;
 
     public MessageVerifier Verifier { get; private set; } = first.Verifier;
 
     /// <summary>Receives a conflict about an epoch that this replica has left, or that its genesis file settles.</summary>
     public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>Receives a line about a peer that is in a lost or rehearsed history.</summary>
+    public Action<string> Note { get; init; } = _ => { };
+
+    /// <inheritdoc cref="NodeEpochs.Certified"/>
+    public Func<EpochChain?> Certified { get; init; } = () => null;
 
     public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
 
@@ -64,7 +75,7 @@ internal sealed class ReplicaEpochs(
         if (peers.Find(other.From) is not { } link || (link.IsObserver && other.Message.Epoch > _current))
             return;
         var committee = factory.Known.Chain.Find(_current)!.Committee;
-        var answer = other.Message is EpochEnd end && Learn(end.Handover, other.From)
+        var answer = other.Message is EpochEnd end && Learn(end, other.Owner?.Peer, peers)
             ? new Inquiry(self, 0) { InEpoch = end.Epoch.Next }
             : _succession.AnswerTo(committee, other.From, other.Message, factory.Runtime.Time.GetElapsedTime(0));
         // A reply about a later epoch may have been lost. Ask again, but skip the epochs already known.
@@ -75,11 +86,29 @@ internal sealed class ReplicaEpochs(
             link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
     }
 
-    /// <summary>Records the current epoch's handover and asks for later ones.</summary>
-    public void OnEnd(EpochEnd end, PeersSnapshot peers)
+    /// <summary>Handles an end of the current epoch, and asks for later ones. False if the replica must not follow it.</summary>
+    /// <remarks>The message does not prove its sender, so only the owner of its connection is a <paramref name="witness"/>.</remarks>
+    public bool OnEnd(EpochEnd end, ReplicaId? witness, PeersSnapshot peers)
     {
-        if (Learn(end.Handover, end.From) && peers.Find(end.From) is { } link)
-            link.Target.Tell(WireEncoder.Encode(new Inquiry(self, 0) { InEpoch = end.Epoch.Next }, link.Own), ActorRefs.NoSender);
+        if (Learn(end, witness, peers))
+            Send(peers, end.From, new Inquiry(self, 0) { InEpoch = end.Epoch.Next });
+        return factory.Known.Chain.History.EndOf(end.Epoch) is { } known
+            ? known == end.Handover.End.Statement
+            // An end whose next epoch this binary cannot read must still stop the replica.
+            : NextEpoch.TryRead(end.Handover.Change) is null && IsConfirmed(end.Handover);
+    }
+
+    /// <summary>Tells a peer of one restore after the other. A peer in a lost epoch may have our number, and would never ask.</summary>
+    public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
+    {
+        var chain = factory.Known.Chain;
+        if (chain.Latest.Limits.HistoryId == default || factory.Known.Observers().Contains(self))
+            return;
+        var restores = chain.All.Where(epoch => epoch.Salvage is { IsExact: true }).ToList();
+        if ((restores.FindLast(one => one.Epoch < _remindedOf.GetValueOrDefault(peer)) ?? restores.LastOrDefault()) is not { } next)
+            return;
+        _remindedOf[peer] = next.Epoch;
+        Send(peers, peer, new EpochEnd(self, chain.HandoverOf(new Epoch(next.Epoch.Number - 1))!));
     }
 
     /// <summary>Answers a peer that forwards an already completed epoch change.</summary>
@@ -97,18 +126,55 @@ internal sealed class ReplicaEpochs(
         return succession;
     }
 
-    /// <summary>Stops the node rather than choose between two histories. Each peer can make it verify one second end.</summary>
-    private bool Learn(Handover handover, ReplicaId peer)
+    private static void Send(PeersSnapshot peers, ReplicaId to, ConsensusMessage message)
     {
-        var (chain, epoch) = (factory.Known.Chain, handover.End.Epoch);
-        if (chain.History.EndOf(epoch) is not { } known || known == handover.End.Statement)
-            return Learn(handover);
-        if (!_disputing.Add(peer) || chain.ConflictWith(handover) is not { } conflict)
+        if (peers.Find(to) is { } link)
+            link.Target.Tell(WireEncoder.Encode(message, link.Own), ActorRefs.NoSender);
+    }
+
+    private bool Learn(EpochEnd received, ReplicaId? witness, PeersSnapshot peers)
+    {
+        var (chain, handover, end) = (factory.Known.Chain, received.Handover, received.Handover.End.Statement);
+        if (chain.History.EndOf(end.Epoch) == end || !chain.IsSigned(handover))
             return false;
-        if (epoch >= _current && epoch >= factory.Known.Trusted)
-            throw new ConfigurationProblemException($"{conflict}; {Genesis.AskForRecentFile}");
-        Warn($"{conflict}; this replica follows the first, and {Owners().Label(peer)} has sent the second");
+        if (witness is { } peer)
+            _witnesses.Note(peer, end);
+        if (chain.HandoverOf(end.Epoch) is { } first)
+            OnSecondEnd(first, handover, witness ?? received.From);
+        else if (IsConfirmed(handover))
+            return Learn(handover);
+        else
+            AskWitnesses(end, peers);
         return false;
+    }
+
+    private bool IsConfirmed(Handover handover) => store.FindCommitted(handover.End.Statement.Height)?.Id == handover.End.Statement.Closing
+        || _witnesses.Confirm(factory.Known.Chain.Latest, handover, Certified());
+
+    /// <summary>A validator that has left the epoch responds with the end that it has followed.</summary>
+    private void AskWitnesses(EndStatement end, PeersSnapshot peers)
+    {
+        var now = factory.Runtime.Time.GetElapsedTime(0);
+        if (_askedWitnesses is var (epoch, at) && epoch == end.Epoch && now - at < WitnessPause)
+            return;
+        _askedWitnesses = (end.Epoch, now);
+        foreach (var member in factory.Known.Chain.Latest.Committee.Members.Where(member => !_witnesses.Has(member, end)))
+            Send(peers, member, new Inquiry(self, 0) { InEpoch = end.Epoch });
+    }
+
+    /// <summary>Unless a restore explains the two ends, retired keys have signed one, and the node stops rather than choose.</summary>
+    private void OnSecondEnd(Handover first, Handover second, ReplicaId peer)
+    {
+        var (chain, epoch) = (factory.Known.Chain, second.End.Epoch);
+        if (_witnesses.Overrule(chain, second))
+            throw new AbandonedStateException(store.CommittedHeight, epoch);
+        if (!_disputing.Add(peer))
+            return;
+        var isRestore = (EpochChange.SalvageOf(first.Change) ?? EpochChange.SalvageOf(second.Change)) is not null;
+        var conflict = chain.ConflictWith(second);
+        if (!isRestore && epoch >= _current && epoch >= factory.Known.Trusted)
+            throw new ConfigurationProblemException($"{conflict}; {Genesis.AskForRecentFile}");
+        (isRestore ? Note : Warn)($"{conflict}; this replica follows the first, and {Owners().Label(peer)} has sent the second");
     }
 
     private bool Learn(Handover handover)

@@ -38,7 +38,7 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
         if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
         {
             var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);
-            _signed = signed = (setup.Epoch, setup.Signer.Sign(statement));
+            _signed = signed = (setup.Epoch, setup.Signer.Sign(setup.Scope.Bind(statement)));
         }
 
         return signed.Signature;

@@ -33,7 +33,10 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         IReplicaSigner Signer,
         ISnapshotStore Snapshots,
         Func<Epoch, ProtocolLimits> LimitsIn,
-        IStateBackend Backend);
+        IStateBackend Backend)
+    {
+        public SigningScope Scope => new(Chain, LimitsIn(Epoch).HistoryId);
+    }
 
     /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
@@ -103,7 +106,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
             IsValueSigned = true,
             SignedValue = value,
         };
-        return KeyProofValues.ToWire(signed, _setup.Signer);
+        return KeyProofValues.ToWire(signed, _setup.Signer, _setup.Scope);
     }
 
     private void Begin(SnapshotManifest manifest, IProvableState state)

@@ -146,7 +146,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private CheckpointShare? Sign(SnapshotManifest manifest)
     {
         var statement = new CheckpointStatement(_setup.Committee.Epoch, manifest.Height, manifest.Block, manifest.Digest);
-        var signature = _setup.Signer.SignShare(SignedBytes.Checkpoint(_setup.Committee.Chain, statement));
+        var signature = _setup.Signer.SignShare(_setup.Committee.Scope.Checkpoint(statement));
         return signature == Signature.None ? null : new CheckpointShare(statement, new SignatureShare(_setup.Signer.Replica, signature));
     }
 

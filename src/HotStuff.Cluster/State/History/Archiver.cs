@@ -20,6 +20,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     private ArchiveAppender? _files;
     private Height _checkpointed;
     private Height _proven;
+    private Digest _comparedIn;
 
     /// <summary>A file is finished once it has this size.</summary>
     public long FileBytes { get; init; } = DefaultFileBytes;
@@ -81,10 +82,28 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
     private bool IsAbandoned(Block last, Height committed)
     {
         if (store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored)
-            return stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch;
+            return stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch || IsOfLostEpoch(last, stored);
         // The replica has skipped that height with a snapshot.
-        return epochs.Chain.History.Excludes(last.Epoch, last.Height, last.Id);
+        return epochs.Chain.History.Excludes(last.Epoch, last.Height, last.Id) || HasForeignCertificate(last);
     }
+
+    /// <summary>A restore can also give up later epochs than its own. The archive is read for that once in each history.</summary>
+    private bool IsOfLostEpoch(Block last, Block stored)
+    {
+        var history = epochs.LimitsIn(stored.Epoch).HistoryId;
+        if (history == _comparedIn)
+            return false;
+        _comparedIn = history;
+        var decoder = new HistoryProofs(genesis);
+        var file = ArchiveFile.In(ArchiveFile.BranchesOf(directory)[^1]).FindLast(one => one.First <= stored.Height);
+        return HasForeignCertificate(last) || (file?.IntactContents(RecordKind.Block) ?? [])
+            .Any(content => decoder.DecodeBlock(content) is { } archived && archived.Height == stored.Height && archived.Id != stored.Id);
+    }
+
+    private bool HasForeignCertificate(Block block) => epochs.Chain.Find(block.Epoch) is { } epoch && epoch.Limits.HistoryId != default
+        && (block.IsOpening
+            ? epochs.Chain.UpTo(block.Epoch).End!.Statement.Opening != block.Id
+            : block.CertifiesParent && !epochs.Chain.History.IsSigned(block.Justify));
 
     private void BeginBranch()
     {

@@ -19,6 +19,7 @@ public sealed class EpochConfiguration
         Committee = new Committee(terms.ChainId, terms.Epoch, [.. terms.Validators.Select(validator => validator.Replica)])
         {
             Resilience = ProtocolRules.ResilienceOf(terms.Protocol),
+            HistoryId = terms.Limits.HistoryId,
         };
         _identities = new IdentityKeys(Committee, terms.Validators.Select(validator => validator.IdentityKey));
         if (terms.Observers.IsEmpty)

@@ -58,7 +58,12 @@ internal static class EpochFile
 
     private static EpochTerms DecodeTerms(JsonFields fields, EpochTerms common) => (common with
     {
-        Limits = common.Limits with { History = fields.Has("history") ? fields.Integer("history", 1, int.MaxValue) : 0 },
+        Limits = common.Limits with
+        {
+            History = fields.Has("history") ? fields.Integer("history", 1, int.MaxValue) : 0,
+            HistoryId = fields.Has("historyId") ? new Digest(fields.Bytes("historyId", Digest.Size)) : default,
+            Revoked = new(fields.Has("revoked") ? fields.Objects("revoked", 1, RevocationList.MaxCount).Select(DecodeRevocation) : []),
+        },
         ChainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size))),
         Epoch = new Epoch(fields.Integer("epoch", 1, int.MaxValue)),
         StateMachineVersion = fields.Integer("stateMachineVersion", 1, int.MaxValue),
@@ -72,6 +77,19 @@ internal static class EpochFile
             : [],
         Vouched = fields.Has("vouched") ? [.. fields.Texts("vouched", OwnersFormat.MaxOwners)] : [],
     }).Normalized();
+
+    public static JsonNode EncodeRevocation(Revocation revocation) => revocation.Authority is { } authority
+        ? new JsonObject { ["key"] = revocation.Key, ["authority"] = authority }
+        : new JsonObject { ["key"] = revocation.Key };
+
+    private static Revocation DecodeRevocation(JsonFields fields)
+    {
+        var revocation = new Revocation(Key("key"), fields.Has("authority") ? Key("authority") : null);
+        fields.NoOthers();
+        return revocation;
+
+        string Key(string name) => Convert.ToHexStringLower(fields.Bytes(name, SegmentProof.KeySize));
+    }
 
     private static Salvage? DecodeSalvage(JsonFields fields)
     {

@@ -14,8 +14,8 @@ internal static class EpochRules
     // Upper bound of what higher limits, the epoch's number, and the names of its protocol and leader election add to a change.
     private const int VariableBytes = 128;
 
-    // Upper bound of an encoded salvage, without the signatures of its certificate.
-    private const int SalvageBytes = 192;
+    // Upper bound of an encoded salvage and the id of its history, without the signatures of its certificate.
+    private const int SalvageBytes = 224;
 
     /// <summary>The end of the year 9999, which leaves nine tenths of all views for ending the epoch.</summary>
     public static View LastSalvageView => Salvage.ViewAt(DateTimeOffset.MaxValue);
@@ -35,12 +35,10 @@ internal static class EpochRules
             return $"the typed format is {current.Limits.TypedFormat} and cannot go back to {next.Limits.TypedFormat}";
         if (current.Limits.StateMachine is { } machine && next.Limits.StateMachine != machine)
             return $"the chain's state machine is '{machine}', and its name cannot change";
-        if (next.Limits.History - current.Limits.History is not 0 and var step && (step != 1 || next.Salvage is null))
-            return $"history is {next.Limits.History} after {current.Limits.History}; only a salvage changes it, by adding 1";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need a grant cannot be changed, only the list of authorities";
-        if (WhyFinal(current, next) is { } final)
-            return final;
+        if ((WhyFinal(current, next) ?? WhyOtherHistory(current.Limits, next.Limits, next.Salvage)) is { } problem)
+            return problem;
         if (next.StateMachineVersion < current.StateMachineVersion)
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
         if (next.Terms.Nodes.FirstOrDefault(
@@ -91,6 +89,22 @@ internal static class EpochRules
     /// <summary>A change carries its salvage once as bytes, and once in hexadecimal.</summary>
     public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
         NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * Ed25519PublicKeys.SignatureSize))) is not null;
+
+    /// <summary>Whether every salvage must name its history. Otherwise binaries up to 0.4.0 may draft or follow one.</summary>
+    public static bool NamesHistories(ProtocolLimits current) => current.TypedFormat >= 4 || current.HistoryId != default;
+
+    private static string? WhyOtherHistory(ProtocolLimits current, ProtocolLimits next, Salvage? salvage)
+    {
+        var isNamed = salvage is not null && (next.HistoryId != default || NamesHistories(current));
+        if (next.HistoryId != (isNamed ? salvage!.HistoryAfter(current.HistoryId) : current.HistoryId))
+            return "it belongs to another history of this chain, such as one that a restore gave up: draft it again";
+        var step = next.History - current.History;
+        if (step == 0 ? isNamed && current.SignedCommands : step != 1 || salvage is null)
+            return $"history is {next.History} after {current.History}; only a salvage changes it, by adding 1";
+        return !next.Revoked.All.IsEmpty && (salvage is null || next.Authorities is null)
+            ? "only the salvage of a chain with authorities can revoke keys"
+            : null;
+    }
 
     /// <summary>Explains why a change would make later ones impossible; null if it would not.</summary>
     private static string? WhyFinal(EpochConfiguration current, EpochConfiguration next)

@@ -36,7 +36,8 @@ internal sealed record EpochTerms(
     public IEnumerable<Validator> Nodes => Validators.Concat(Observers);
 
     /// <summary>Omits what belongs to one change only.</summary>
-    public EpochTerms Lasting() => this with { Salvage = null, MemberFiles = [], Vouched = [] };
+    public EpochTerms Lasting() =>
+        this with { Salvage = null, MemberFiles = [], Vouched = [], Limits = Limits with { Revoked = RevocationList.Empty } };
 
     /// <summary>Converts keys to lower case, and shortens IPv6 addresses.</summary>
     public EpochTerms Normalized() => this with

@@ -8,6 +8,7 @@ internal static class EpochWarnings
 {
     public static IEnumerable<string> Of(EpochTerms current, EpochTerms next, OwnerNames names) =>
     [
+        .. OfHistory(current.Limits, next.Limits, next.Salvage),
         .. OfLimits(current, next), .. OfAddresses(current, next, names), .. OfKeys(current, next, names), .. OfVotes(current, next, names),
         .. OfObservers(current.Observers, next, names),
         .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next, names),
@@ -50,13 +51,25 @@ internal static class EpochWarnings
         }
     }
 
+    private static IEnumerable<string> OfHistory(ProtocolLimits before, ProtocolLimits after, Salvage? salvage)
+    {
+        if (salvage is not null && after.SignedCommands && after.History == before.History)
+            yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
+        if (salvage is { IsExact: true } && after.HistoryId == default)
+            yield return "the signatures of lost epochs stay valid, so an old disk can bring them back: draft with this binary";
+        var tooOld = EpochRules.NamesHistories(before) ? null
+            : after.HistoryId != default || !after.Revoked.All.IsEmpty ? "0.4.0"
+            : before.History == 0 && after.History > 0 ? "0.3.0"
+            : null;
+        if (tooOld is not null)
+            yield return $"replicas and clients up to version {tooOld} can no longer follow the chain, so upgrade the applications too";
+        if (!after.Revoked.All.IsEmpty)
+            yield return "the revoked client keys lose their rights, which cannot be undone";
+    }
+
     private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)
     {
-        if (next is { Salvage: not null, Limits.SignedCommands: true } && next.Limits.History == current.Limits.History)
-            yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
         var (before, after) = (current.Limits, next.Limits);
-        if (before.History == 0 && after.History > 0)
-            yield return "replicas and clients up to version 0.3.0 can no longer follow the chain, so upgrade the applications too";
         if (next.NextReplica - current.NextReplica - Missing(next.Nodes, current.Nodes).Count is > 0 and var skipped)
             yield return $"{skipped} replica numbers are skipped, and can never be used";
         if (next.StateMachineVersion > current.StateMachineVersion)

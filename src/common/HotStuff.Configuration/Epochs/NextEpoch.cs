@@ -69,7 +69,8 @@ public sealed class NextEpoch
         int? stateMachineVersion = null,
         IEnumerable<string>? commitments = null,
         Salvage? salvage = null,
-        OwnerChanges? owners = null)
+        OwnerChanges? owners = null,
+        RevocationList? revoked = null)
     {
         ArgumentNullException.ThrowIfNull(current);
         var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
@@ -91,6 +92,10 @@ public sealed class NextEpoch
                 StateMachine = limits?.StateMachine ?? current.Limits.StateMachine,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
                 History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
+                HistoryId = salvage is not null && (salvage.IsExact || EpochRules.NamesHistories(current.Limits))
+                    ? salvage.HistoryAfter(current.Limits.HistoryId)
+                    : current.Limits.HistoryId,
+                Revoked = revoked ?? RevocationList.Empty,
             },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
             Commitments = commitments is null ? current.Commitments : [.. commitments],

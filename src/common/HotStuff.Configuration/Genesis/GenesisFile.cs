@@ -75,6 +75,10 @@ internal static class GenesisFile
             json["salvage"] = Convert.ToHexStringLower(salvage.Encode());
         if (isLater && terms.Limits.History > 0)
             json["history"] = terms.Limits.History;
+        if (isLater && terms.Limits.HistoryId != default)
+            json["historyId"] = terms.Limits.HistoryId.ToString();
+        if (isLater && !terms.Limits.Revoked.All.IsEmpty)
+            json["revoked"] = new JsonArray([.. terms.Limits.Revoked.All.Select(EpochFile.EncodeRevocation)]);
         if (!terms.MemberFiles.IsEmpty)
             json["memberFiles"] = new JsonArray([.. terms.MemberFiles.Select(file => JsonNode.Parse(file.Json))]);
         if (!terms.Vouched.IsEmpty)

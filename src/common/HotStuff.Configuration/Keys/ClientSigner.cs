@@ -10,11 +10,12 @@ public sealed class ClientSigner : IClientSigner, IDisposable
 {
     private readonly Key _key;
 
-    private ClientSigner(ChainId chain, Height birth, Key key, int history = 0)
+    private ClientSigner(ChainId chain, Height birth, Key key, ProtocolLimits? history = null)
     {
         _key = key;
         PublicKey = key.Export(KeyBlobFormat.RawPublicKey);
-        Client = ClientId.Of(chain, birth, PublicKey.Span).In(history);
+        Client = ClientId.Of(chain, birth, PublicKey.Span).In(history?.SessionMark ?? 0);
+        HistoryId = history?.HistoryId ?? default;
     }
 
     /// <inheritdoc/>
@@ -22,6 +23,8 @@ public sealed class ClientSigner : IClientSigner, IDisposable
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> PublicKey { get; }
+
+    internal Digest HistoryId { get; }
 
     /// <summary>Generates a session key that is valid until the chain's first salvage.</summary>
     /// <param name="chain">The chain.</param>
@@ -32,11 +35,11 @@ public sealed class ClientSigner : IClientSigner, IDisposable
     public static ClientSigner CreateIn(EpochConfiguration epoch, Height birth)
     {
         ArgumentNullException.ThrowIfNull(epoch);
-        return new(epoch.ChainId, birth, Key.Create(SignatureAlgorithm.Ed25519), epoch.Limits.History);
+        return new(epoch.ChainId, birth, Key.Create(SignatureAlgorithm.Ed25519), epoch.Limits);
     }
 
     /// <summary>Creates a session from a secret of 32 random bytes, and erases them.</summary>
-    internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret, int history = 0)
+    internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret, ProtocolLimits? history = null)
     {
         var key = Key.Import(SignatureAlgorithm.Ed25519, secret, KeyBlobFormat.RawPrivateKey);
         System.Security.Cryptography.CryptographicOperations.ZeroMemory(secret);

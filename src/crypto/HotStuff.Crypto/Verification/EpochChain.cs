@@ -90,6 +90,11 @@ public sealed class EpochChain
         return known;
     }
 
+    /// <summary>The first epoch that the two chains end differently; null if one of them continues the other.</summary>
+    internal Epoch? ForkWith(EpochChain other) => other == this
+        ? null
+        : _handovers.Zip(other._handovers).FirstOrDefault(ends => ends.First.End.Statement != ends.Second.End.Statement).First?.End.Epoch;
+
     /// <summary>Describes the conflict if a quorum has signed a second end of an epoch; otherwise null.</summary>
     internal string? ConflictWith(Handover handover) =>
         History.EndOf(handover.End.Epoch) is { } known && handover.End.Statement is var other && other != known && IsSigned(handover)
@@ -97,7 +102,7 @@ public sealed class EpochChain
                 + $"{known.Height.Number} (block {known.Closing}) and at height {other.Height.Number} (block {other.Closing})"
             : null;
 
-    private bool IsSigned(Handover handover) =>
+    internal bool IsSigned(Handover handover) =>
         VerifierOf(handover.End.Epoch)?.Verify(new Unverified<EpochEnd>(new EpochEnd(default, handover))).Value is not null;
 
 #pragma warning disable RS0030 // Only ChainHistory gets these verifiers.

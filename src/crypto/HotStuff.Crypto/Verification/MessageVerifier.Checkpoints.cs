@@ -15,7 +15,7 @@ public sealed partial class MessageVerifier
 
     /// <summary>Combines checkpoint shares from at least a quorum of distinct signers.</summary>
     public Combination<CheckpointCertificate> Combine(CheckpointStatement statement, IReadOnlyList<SignatureShare> shares) =>
-        Combine(SignedBytes.Checkpoint(_committee.Chain, statement), shares, signature => new CheckpointCertificate(statement, signature));
+        Combine(_committee.Scope.Checkpoint(statement), shares, signature => new CheckpointCertificate(statement, signature));
 
     /// <summary>Verifies a block against a checkpoint certificate; null on a mismatch.</summary>
     public static Verified<Block>? VerifyRoot(Verified<CheckpointCertificate> certificate, Block block)
@@ -70,12 +70,12 @@ public sealed partial class MessageVerifier
     private Refusal? Check(CheckpointShare share) =>
         CheckNumbers(share.Statement.Epoch, share.Statement.Height)
         ?? (!_committee.Contains(share.Share.Signer) ? Refusal.UnknownReplica
-            : _scheme.ProvesShare(SignedBytes.Checkpoint(_committee.Chain, share.Statement), share.Share) ? null
+            : _scheme.ProvesShare(_committee.Scope.Checkpoint(share.Statement), share.Share) ? null
             : Refusal.BadSignature);
 
     private Refusal? Check(CheckpointCertificate certificate) =>
         CheckNumbers(certificate.Statement.Epoch, certificate.Statement.Height)
-        ?? (IsCertified(SignedBytes.Checkpoint(_committee.Chain, certificate.Statement), certificate.Signature)
+        ?? (IsCertified(_committee.Scope.Checkpoint(certificate.Statement), certificate.Signature)
             ? null
             : Refusal.BadCertificate);
 

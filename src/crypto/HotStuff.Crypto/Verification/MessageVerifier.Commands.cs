@@ -11,8 +11,8 @@ public sealed partial class MessageVerifier
     public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares, IClientKeys? clients)
         : this(committee, scheme, identities, shares) => _clients = clients;
 
-    // Batches of earlier histories stay valid, because they may still wait in honest mempools. The client table does not run them.
-    private int History { get; init; }
+    // Batches from before a salvage stay valid, because they may still wait in honest mempools. The client table does not run them.
+    private HashSet<UInt128> SessionMarks { get; init; } = [UInt128.Zero];
 
     /// <summary>
     /// Verifies that the client id is bound to the session key, and that this key signed the commands for this chain. The check is
@@ -47,7 +47,7 @@ public sealed partial class MessageVerifier
         var key = CacheKey(segment, statement);
         if (_segments.Contains(key))
             return null;
-        if (!client.BelongsTo(_committee.Chain, proof.SessionKey.Span, History)
+        if (!SessionMarks.Contains(client.MarkFor(_committee.Chain, proof.SessionKey.Span))
             || !_clients.Verify(proof.SessionKey.Span, statement, proof.Signature.Bytes.Span))
         {
             return Refusal.UnsignedCommands;

@@ -51,7 +51,8 @@ public sealed partial class MessageVerifier
         ShareCache? shares,
         IClientKeys? clients,
         int latestVersion,
-        string? machine)
+        string? machine,
+        IEnumerable<EpochConfiguration>? earlier = null)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if ((before?.Epoch.Next ?? Epoch.Genesis) != configuration.Epoch)
@@ -66,7 +67,12 @@ public sealed partial class MessageVerifier
             before?.Opening,
             new ApprovedChanges(configuration, latestVersion, machine))
         {
-            History = configuration.Limits.History,
+            SessionMarks =
+            [
+                .. Enumerable.Range(0, (int)Math.Min(configuration.Limits.History, configuration.Epoch.Number))
+                    .Select(counted => (UInt128)counted),
+                .. (earlier ?? []).Append(configuration).Select(epoch => (UInt128)epoch.Limits.SessionMark),
+            ],
         };
     }
 
@@ -81,7 +87,7 @@ public sealed partial class MessageVerifier
 
     /// <summary>Combines end shares from at least a quorum of distinct signers.</summary>
     public Combination<EndCertificate> Combine(EndStatement statement, IReadOnlyList<SignatureShare> shares) =>
-        Combine(SignedBytes.End(_committee.Chain, statement), shares, signature => new EndCertificate(statement, signature));
+        Combine(_committee.Scope.End(statement), shares, signature => new EndCertificate(statement, signature));
 
     private Refusal? CheckChange(CommandSegment change)
     {
@@ -98,12 +104,12 @@ public sealed partial class MessageVerifier
     private Refusal? Check(EndShare share) =>
         CheckNumbers(share.Statement.Epoch, share.Statement.Height)
         ?? (!_committee.Contains(share.Share.Signer) ? Refusal.UnknownReplica
-            : _scheme.VerifyShare(SignedBytes.End(_committee.Chain, share.Statement), share.Share) ? null
+            : _scheme.VerifyShare(_committee.Scope.End(share.Statement), share.Share) ? null
             : Refusal.BadSignature);
 
     private Refusal? Check(Handover handover) => !handover.IsWhole ? Refusal.Malformed : Check(handover.End);
 
     private Refusal? Check(EndCertificate certificate) =>
         CheckNumbers(certificate.Statement.Epoch, certificate.Statement.Height)
-        ?? (IsCertified(SignedBytes.End(_committee.Chain, certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate);
+        ?? (IsCertified(_committee.Scope.End(certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate);
 }

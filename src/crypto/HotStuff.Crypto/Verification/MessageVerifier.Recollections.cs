@@ -45,11 +45,11 @@ public sealed partial class MessageVerifier
         : signed ? null
         : Refusal.BadSignature;
 
-    private bool Signed(Vote vote) => _scheme.ProvesShare(SignedBytes.Vote(_committee.Chain, vote.Statement), vote.Share);
+    private bool Signed(Vote vote) => _scheme.ProvesShare(_committee.Scope.Vote(vote.Statement), vote.Share);
 
     private bool Signed(SignedComplaint complaint) =>
-        _scheme.ProvesShare(SignedBytes.Complaint(_committee.Chain, complaint.Statement), complaint.Share);
+        _scheme.ProvesShare(_committee.Scope.Complaint(complaint.Statement), complaint.Share);
 
     private bool Signed(ReplicaId proposer, VoteStatement proposed, Signature signature) => _identities.Verify(
-        proposer, SignedBytes.Proposal(_committee.Chain, proposed.Epoch, proposed.View, proposed.Block), signature);
+        proposer, _committee.Scope.Proposal(proposed.Epoch, proposed.View, proposed.Block), signature);
 }

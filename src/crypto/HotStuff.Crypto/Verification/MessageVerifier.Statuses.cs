@@ -49,7 +49,7 @@ public sealed partial class MessageVerifier
             return Refusal.BadCertificate;
         }
 
-        var key = DigestCache.KeyOf(-1, SignedBytes.Vote(_committee.Chain, statement), block.Justify.Signature.Bytes.Span);
+        var key = DigestCache.KeyOf(-1, _committee.Scope.Vote(statement), block.Justify.Signature.Bytes.Span);
         if (_certificates.Contains(key))
             return null;
         // Check each named block only once, since nearly all statuses name the same one.
@@ -68,10 +68,10 @@ public sealed partial class MessageVerifier
     {
         if (!_committee.Contains(voted.Proposer) || !IsNumber(voted.View.Number) || voted.View >= view)
             return Refusal.Malformed;
-        var proposed = SignedBytes.Proposal(_committee.Chain, _committee.Epoch, voted.View, voted.Block);
+        var proposed = _committee.Scope.Proposal(_committee.Epoch, voted.View, voted.Block);
         return _identities.Verify(voted.Proposer, proposed, voted.Signature) ? null : Refusal.BadSignature;
     }
 
     private bool IsSigned(SignedStatus status, View view) => _identities.Verify(
-        status.Signer, SignedBytes.Status(_committee.Chain, _committee.Epoch, view, status.Last), status.Signature);
+        status.Signer, _committee.Scope.Status(_committee.Epoch, view, status.Last), status.Signature);
 }

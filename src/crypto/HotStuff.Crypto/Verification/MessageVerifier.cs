@@ -126,11 +126,11 @@ public sealed partial class MessageVerifier
 
     /// <summary>Combines votes from at least a quorum of distinct signers.</summary>
     public Combination<QuorumCertificate> Combine(VoteStatement statement, IReadOnlyList<SignatureShare> shares) =>
-        Combine(SignedBytes.Vote(_committee.Chain, statement), shares, signature => new QuorumCertificate(statement, signature));
+        Combine(_committee.Scope.Vote(statement), shares, signature => new QuorumCertificate(statement, signature));
 
     /// <summary>Combines complaints from at least a quorum of distinct signers.</summary>
     public Combination<TimeoutCertificate> Combine(ComplaintStatement statement, IReadOnlyList<SignatureShare> shares) =>
-        Combine(SignedBytes.Complaint(_committee.Chain, statement), shares, signature => new TimeoutCertificate(statement, signature));
+        Combine(_committee.Scope.Complaint(statement), shares, signature => new TimeoutCertificate(statement, signature));
 
     /// <summary>
     /// Verifies that fetched blocks are <paramref name="head"/> and its successive parents, with matching heights and views. The caller
@@ -180,7 +180,7 @@ public sealed partial class MessageVerifier
             return Refusal.WrongParent;
         if (proposal.EntryCertificate is { } entry && entry.View != new View(block.View.Number - 1))
             return Refusal.NoEntryCertificate;
-        var statement = SignedBytes.Proposal(_committee.Chain, block.Epoch, block.View, block.Id);
+        var statement = _committee.Scope.Proposal(block.Epoch, block.View, block.Id);
         if (!_identities.Verify(block.Proposer, statement, proposal.Signature))
             return Refusal.BadSignature;
         return CheckJustify(block) ?? CheckOptional(proposal.EntryCertificate) ?? CheckCommands(block);
@@ -194,7 +194,7 @@ public sealed partial class MessageVerifier
             return Refusal.UnknownReplica;
         if (!IsNumber(vote.Statement.View.Number) || vote.Statement.Phase > Phase.Commit)
             return Refusal.Malformed;
-        return _scheme.VerifyShare(SignedBytes.Vote(_committee.Chain, vote.Statement), vote.Share) ? null : Refusal.BadSignature;
+        return _scheme.VerifyShare(_committee.Scope.Vote(vote.Statement), vote.Share) ? null : Refusal.BadSignature;
     }
 
     private Refusal? Check(Complaint complaint)
@@ -210,7 +210,7 @@ public sealed partial class MessageVerifier
             return Refusal.Malformed;
         if (complaint.EntryCertificate is { } entry && entry.View != new View(statement.View.Number - 1))
             return Refusal.NoEntryCertificate;
-        if (!_scheme.VerifyShare(SignedBytes.Complaint(_committee.Chain, statement), complaint.Share))
+        if (!_scheme.VerifyShare(_committee.Scope.Complaint(statement), complaint.Share))
             return Refusal.BadSignature;
         return (complaint.LastVote is { } vote ? Check(vote) : null)
             ?? Check(complaint.HighQc)
@@ -233,7 +233,7 @@ public sealed partial class MessageVerifier
             return Refusal.WrongEpoch;
         if (!IsNumber(statement.View.Number) || statement.Phase > Phase.Commit)
             return Refusal.BadCertificate;
-        return IsCertified(SignedBytes.Vote(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;
+        return IsCertified(_committee.Scope.Vote(statement), certificate.Signature) ? null : Refusal.BadCertificate;
     }
 
     private Refusal? CheckOptional(TimeoutCertificate? certificate) => certificate is null ? null : Check(certificate);
@@ -245,7 +245,7 @@ public sealed partial class MessageVerifier
             return Refusal.WrongEpoch;
         if (!IsNumber(statement.View.Number))
             return Refusal.BadCertificate;
-        return IsCertified(SignedBytes.Complaint(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;
+        return IsCertified(_committee.Scope.Complaint(statement), certificate.Signature) ? null : Refusal.BadCertificate;
     }
 
     private bool IsCertified(ReadOnlySpan<byte> statement, Signature signature)

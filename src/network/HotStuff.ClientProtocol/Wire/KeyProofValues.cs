@@ -26,9 +26,9 @@ internal static class KeyProofValues
         };
 
     /// <summary>Signs a value from an incremental snapshot.</summary>
-    public static KeyProof ToWire(StateProofContent value, IReplicaSigner signer)
+    public static KeyProof ToWire(StateProofContent value, IReplicaSigner signer, SigningScope scope)
     {
-        var wire = ToWire(value.Epoch, value.Height, value.Block, 0, [], signer.Sign(value.FindStatement(out _)));
+        var wire = ToWire(value.Epoch, value.Height, value.Block, 0, [], signer.Sign(scope.Bind(value.FindStatement(out _)!)));
         wire.SignedValue = new SignedValue();
         if (value.SignedValue is { } current)
             wire.SignedValue.Value = UnsafeByteOperations.UnsafeWrap(current);

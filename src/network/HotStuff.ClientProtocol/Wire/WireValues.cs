@@ -23,6 +23,11 @@ internal static class WireValues
 
     public static Digest? Digest(ByteString bytes) => bytes.Length == Consensus.Digest.Size ? new Digest(bytes.Span) : null;
 
+    /// <summary>A <see cref="ProtocolLimits.HistoryId"/>, which is absent if it is zero.</summary>
+    public static Digest History(ByteString id) => Digest(id) ?? default;
+
+    public static ByteString HistoryToWire(Digest id) => id == default ? ByteString.Empty : ToWire(id);
+
     public static ClientId? Client(ByteString bytes) =>
         bytes.Length == ClientId.Size ? new ClientId(BinaryPrimitives.ReadUInt128BigEndian(bytes.Span)) : null;
 

@@ -33,7 +33,7 @@ namespace HotStuff.ClientProtocol {
             "X2tleRgCIAEoDCJICgtPcGVuU2Vzc2lvbhIRCgljbGllbnRfaWQYASABKAwS",
             "EwoLc2Vzc2lvbl9rZXkYAiABKAwSEQoJc2lnbmF0dXJlGAMgASgMIkcKBlNp",
             "Z25lZBIMCgR0eXBlGAEgASgNEg8KB21lc3NhZ2UYAiABKAwSEQoJc2lnbmF0",
-            "dXJlGAMgASgMEgsKA21hYxgEIAEoDCL9AgoHV2VsY29tZRIPCgdyZXBsaWNh",
+            "dXJlGAMgASgMEgsKA21hYxgEIAEoDCKmAwoHV2VsY29tZRIPCgdyZXBsaWNh",
             "GAEgASgNEgkKAW4YAiABKA0SCQoBZhgDIAEoDRIZChFtYXhfY29tbWFuZF9i",
             "eXRlcxgEIAEoDRIOCgZ3aW5kb3cYBSABKA0SHAoUbWF4X3NlZ21lbnRfY29t",
             "bWFuZHMYBiABKA0SGQoRbWF4X3NlZ21lbnRfYnl0ZXMYByABKA0SDwoHdmVy",
@@ -41,92 +41,93 @@ namespace HotStuff.ClientProtocol {
             "ZXBvY2gYCyABKAQSFwoPa25vd3NfYWRkcmVzc2VzGAwgASgIEhUKDXNlcnZl",
             "c19sYXRlc3QYDSABKAgSFgoOcHVzaGVzX2NoYW5nZXMYDiABKAgSFgoOZXhj",
             "aGFuZ2VzX2tleXMYDyABKAgSLQoHaGlzdG9yeRgQIAMoCzIcLmhvdHN0dWZm",
-            "LmNsaWVudC5IaXN0b3J5TWFyaxIZChF0cmFjZXNfcGVyX3NlY29uZBgUIAEo",
-            "DSIsCgtIaXN0b3J5TWFyaxINCgVlbmRlZBgBIAEoBBIOCgZkaWdlc3QYAiAB",
-            "KAwirwEKB1JlZnVzZWQSLwoGcmVhc29uGAEgASgOMh8uaG90c3R1ZmYuY2xp",
-            "ZW50LlJlZnVzZWQuUmVhc29uEgwKBHRleHQYAiABKAkiZQoGUmVhc29uEgsK",
-            "B1VOS05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdST05HX1ZFUlNJT04Q",
-            "AhIYChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRMU19SRVFVSVJFRBAE",
-            "IlcKBlN1Ym1pdBIPCgdzZWdtZW50GAEgASgMEg0KBXJldHJ5GAIgASgIEhcK",
-            "D3RyYWNlZF9zZXF1ZW5jZRgKIAEoBBIUCgx0cmFjZV9wYXJlbnQYCyABKAwi",
-            "ugEKB1JlcGxpZXMSDwoHcmVwbGljYRgBIAEoDRIwCghzZWdtZW50cxgCIAMo",
-            "CzIeLmhvdHN0dWZmLmNsaWVudC5TZWdtZW50UmVzdWx0EhEKCXNpZ25hdHVy",
-            "ZRgDIAEoDBIaCg1uZXh0X3Byb3Bvc2VyGAQgASgNSACIAQESDQoFZXBvY2gY",
-            "BSABKAQSCwoDbWFjGAYgASgMEg8KB2lzX3RyZWUYByABKAhCEAoOX25leHRf",
-            "cHJvcG9zZXIiaQoNU2VnbWVudFJlc3VsdBIWCg5maXJzdF9zZXF1ZW5jZRgB",
-            "IAEoBBINCgVjb3VudBgCIAEoDRIPCgdyZXN1bHRzGAMgASgMEg4KBmhlaWdo",
-            "dBgEIAEoBBIQCghjb21tYW5kcxgFIAEoDCLAAgoIUmVqZWN0ZWQSFgoOZmly",
-            "c3Rfc2VxdWVuY2UYASABKAQSDQoFY291bnQYAiABKA0SMAoGcmVhc29uGAMg",
-            "ASgOMiAuaG90c3R1ZmYuY2xpZW50LlJlamVjdGVkLlJlYXNvbhIMCgR0ZXh0",
-            "GAQgASgJEhYKDnJldHJ5X2FmdGVyX21zGAUgASgNEg4KBmhlaWdodBgGIAEo",
-            "BBIQCghjb21tYW5kcxgHIAEoDBIuCgZyaWdodHMYCCABKAsyHi5ob3RzdHVm",
-            "Zi5jbGllbnQuTGFja2luZ1JpZ2h0cyJjCgZSZWFzb24SCwoHVU5LTk9XThAA",
-            "Eg0KCVRPT19MQVJHRRABEg4KCk9WRVJMT0FERUQQAhIPCgtXSU5ET1dfRlVM",
-            "TBADEg8KC0JBRF9TRUdNRU5UEAQSCwoHRVhQSVJFRBAFIj0KDUxhY2tpbmdS",
-            "aWdodHMSDQoFZXBvY2gYASABKAQSDgoGZGVuaWVkGAIgASgIEg0KBWZpbmFs",
-            "GAMgASgIImoKDFF1ZXJ5UmVxdWVzdBIKCgJpZBgBIAEoBBINCgVxdWVyeRgC",
-            "IAEoDBIUCgxsZWFzdF9oZWlnaHQYAyABKAQSEwoLY2hlY2twb2ludHMYBCAB",
-            "KA0SFAoMbGF0ZXN0X25vbmNlGAUgASgMIpcBCglLZXlQcm9vZnMSKQoGcHJv",
-            "b2ZzGAEgAygLMhkuaG90c3R1ZmYuY2xpZW50LktleVByb29mEi0KBGxhY2sY",
-            "AiABKA4yHy5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2ZzLkxhY2siMAoETGFj",
-            "axILCgdOT1RISU5HEAASDgoKQ0hFQ0tQT0lOVBABEgsKB0VOVFJJRVMQAiK9",
-            "AQoIS2V5UHJvb2YSDQoFZXBvY2gYASABKAQSDgoGaGVpZ2h0GAIgASgEEg0K",
-            "BWJsb2NrGAMgASgMEg0KBWNvdW50GAQgASgNEi0KB2VudHJpZXMYBSADKAsy",
-            "HC5ob3RzdHVmZi5jbGllbnQuUHJvdmVuRW50cnkSEQoJc2lnbmF0dXJlGAYg",
-            "ASgMEjIKDHNpZ25lZF92YWx1ZRgHIAEoCzIcLmhvdHN0dWZmLmNsaWVudC5T",
-            "aWduZWRWYWx1ZSIrCgtTaWduZWRWYWx1ZRISCgV2YWx1ZRgBIAEoDEgAiAEB",
-            "QggKBl92YWx1ZSJoCgtQcm92ZW5FbnRyeRIQCghwb3NpdGlvbhgBIAEoDRIL",
-            "CgNrZXkYAiABKAwSEgoFdmFsdWUYAyABKAxIAIgBARIOCgZkaWdlc3QYBCAB",
-            "KAwSDAoEcGF0aBgFIAMoDEIICgZfdmFsdWUi1QEKClF1ZXJ5UmVwbHkSCgoC",
-            "aWQYASABKAQSDgoGaGVpZ2h0GAIgASgEEg4KBnJlc3VsdBgDIAEoDBIRCglz",
-            "aWduYXR1cmUYBCABKAwSNAoHb3V0Y29tZRgFIAEoDjIjLmhvdHN0dWZmLmNs",
-            "aWVudC5RdWVyeVJlcGx5Lk91dGNvbWUSFQoNbGF0ZXN0X2RpZ2VzdBgGIAEo",
-            "DCI7CgdPdXRjb21lEgwKCEFOU1dFUkVEEAASCgoGQkVISU5EEAESCgoGRkFJ",
-            "TEVEEAISCgoGREVOSUVEEAMiPAoMUXVlcnlSZXBsaWVzEiwKB3JlcGxpZXMY",
-            "ASADKAsyGy5ob3RzdHVmZi5jbGllbnQuUXVlcnlSZXBseSI1CglTdWJzY3Jp",
-            "YmUSCgoCaWQYASABKAQSDQoFdG9waWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQi",
-            "OQoEUHVzaBIKCgJpZBgBIAEoBBIlCgRwYWdlGAIgASgLMhcuaG90c3R1ZmYu",
-            "Y2xpZW50LlNpZ25lZCJoCgpQdXNoZWRQYWdlEg0KBWVwb2NoGAEgASgEEg0K",
-            "BXRvcGljGAIgASgMEg0KBWFmdGVyGAMgASgEEg4KBmhlaWdodBgEIAEoBBIM",
-            "CgRwYWdlGAUgASgMEg8KB3Nlc3Npb24YBiABKAwibAoNU3RhdHVzUmVxdWVz",
-            "dBIKCgJpZBgBIAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNs",
-            "dWRlX2V2aWRlbmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgK",
-            "IAEoCCLxBwoLU3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEo",
-            "BBIOCgZsZWFkZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIX",
-            "Cg9leGVjdXRlZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQS",
-            "FAoMaGlnaF9xY192aWV3GAcgASgEEhQKDHBlZXJzX3Byb3ZlbhgIIAEoDRIY",
-            "ChBwZW5kaW5nX2NvbW1hbmRzGAkgASgEEhAKCHRpbWVvdXRzGAogASgEEg4K",
-            "BmJsb2NrcxgLIAEoBBIZChFjb21tYW5kc19leGVjdXRlZBgMIAEoBBISCgpk",
-            "dXBsaWNhdGVzGA0gASgEEhQKDHN0YXRlX2RpZ2VzdBgOIAEoDBIPCgd2ZXJz",
-            "aW9uGA8gASgJEhEKCXVwdGltZV9tcxgQIAEoBBITCgtjcHVfc2Vjb25kcxgR",
-            "IAEoARIRCglyc3NfYnl0ZXMYEiABKAQSEwoLb3BzX21lbWJlcnMYEyABKA0S",
-            "GQoRY2hlY2twb2ludF9oZWlnaHQYFCABKAQSFQoNb2xkZXN0X2hlaWdodBgV",
-            "IAEoBBIWCg5ibG9ja3NfZmV0Y2hlZBgWIAEoBBIZChFzbmFwc2hvdHNfZmV0",
-            "Y2hlZBgXIAEoBBIWCg5ldmlkZW5jZV9jb3VudBgYIAEoDRIQCghldmlkZW5j",
-            "ZRgZIAMoDBITCgtkaXZlcmdlZF9hdBgeIAEoBBIYChBjcHVfdXNlcl9zZWNv",
-            "bmRzGCggASgBEhYKDnJzc19wZWFrX2J5dGVzGCkgASgEEhMKC2djX3BhdXNl",
-            "X3VzGCogASgEEhAKCGdjX2NvdW50GCsgASgEEhcKD2FsbG9jYXRlZF9ieXRl",
-            "cxgsIAEoBBIXCg9wZWVyX2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRl",
-            "c19yZWNlaXZlZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBId",
-            "ChVjbGllbnRfYnl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEo",
-            "BBIVCg1ydWxlc192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCAB",
-            "KAkSDQoFZXBvY2gYPCABKAQSFAoMb25seV9mb2xsb3dzGD0gASgIEg0KBWZs",
-            "b29yGD4gASgEEhkKEWhpZ2hlc3RfY2VydGlmaWVkGD8gASgMEhMKC3JlbWVt",
-            "YmVyaW5nGEAgASgIEhAKCHN0b3BwaW5nGEEgASgIEhEKCWNvbmRpdGlvbhhC",
-            "IAEoDRIUCgxzbG93X21lbWJlcnMYQyADKA0iGwoKRXBvY2hCZWdhbhINCgVl",
-            "cG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgE",
-            "IhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bvc2VFcG9j",
-            "aBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRyYXdhbBgD",
-            "IAEoDCIsCg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3Byb2JsZW0Y",
-            "AiABKAkiLQoOQWRkcmVzc05vdGljZXMSCgoCaWQYASABKAQSDwoHZW5jb2Rl",
-            "ZBgCIAMoDCLtAQoNQmFja3VwUmVxdWVzdBIxCgRraW5kGAEgASgOMiMuaG90",
-            "c3R1ZmYuY2xpZW50LkJhY2t1cFJlcXVlc3QuS2luZBIPCgdzdWJqZWN0GAIg",
-            "ASgMEg4KBm51bWJlchgDIAEoBBIQCghhcmd1bWVudBgEIAEoDCJ2CgRLaW5k",
-            "Eg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNLUE9J",
-            "TlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIKCgZC",
-            "TE9DS1MQBhINCglDT01QTEVURUQQByIvCgtCYWNrdXBSZXBseRINCgVwYXJ0",
-            "cxgBIAMoDBIRCglpc19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVu",
-            "dFByb3RvY29sYgZwcm90bzM="));
+            "LmNsaWVudC5IaXN0b3J5TWFyaxITCgtpc19yZXN0b3JlZBgRIAEoCBISCgpo",
+            "aXN0b3J5X2lkGBIgASgMEhkKEXRyYWNlc19wZXJfc2Vjb25kGBQgASgNIiwK",
+            "C0hpc3RvcnlNYXJrEg0KBWVuZGVkGAEgASgEEg4KBmRpZ2VzdBgCIAEoDCKv",
+            "AQoHUmVmdXNlZBIvCgZyZWFzb24YASABKA4yHy5ob3RzdHVmZi5jbGllbnQu",
+            "UmVmdXNlZC5SZWFzb24SDAoEdGV4dBgCIAEoCSJlCgZSZWFzb24SCwoHVU5L",
+            "Tk9XThAAEg8KC1dST05HX0NIQUlOEAESEQoNV1JPTkdfVkVSU0lPThACEhgK",
+            "FFRPT19NQU5ZX0NPTk5FQ1RJT05TEAMSEAoMVExTX1JFUVVJUkVEEAQiVwoG",
+            "U3VibWl0Eg8KB3NlZ21lbnQYASABKAwSDQoFcmV0cnkYAiABKAgSFwoPdHJh",
+            "Y2VkX3NlcXVlbmNlGAogASgEEhQKDHRyYWNlX3BhcmVudBgLIAEoDCK6AQoH",
+            "UmVwbGllcxIPCgdyZXBsaWNhGAEgASgNEjAKCHNlZ21lbnRzGAIgAygLMh4u",
+            "aG90c3R1ZmYuY2xpZW50LlNlZ21lbnRSZXN1bHQSEQoJc2lnbmF0dXJlGAMg",
+            "ASgMEhoKDW5leHRfcHJvcG9zZXIYBCABKA1IAIgBARINCgVlcG9jaBgFIAEo",
+            "BBILCgNtYWMYBiABKAwSDwoHaXNfdHJlZRgHIAEoCEIQCg5fbmV4dF9wcm9w",
+            "b3NlciJpCg1TZWdtZW50UmVzdWx0EhYKDmZpcnN0X3NlcXVlbmNlGAEgASgE",
+            "Eg0KBWNvdW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoGaGVpZ2h0GAQg",
+            "ASgEEhAKCGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIWCg5maXJzdF9z",
+            "ZXF1ZW5jZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFzb24YAyABKA4y",
+            "IC5ob3RzdHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwKBHRleHQYBCAB",
+            "KAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0GAYgASgEEhAK",
+            "CGNvbW1hbmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhvdHN0dWZmLmNs",
+            "aWVudC5MYWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktOT1dOEAASDQoJ",
+            "VE9PX0xBUkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRPV19GVUxMEAMS",
+            "DwoLQkFEX1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFja2luZ1JpZ2h0",
+            "cxINCgVlcG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoFZmluYWwYAyAB",
+            "KAgiagoMUXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1ZXJ5GAIgASgM",
+            "EhQKDGxlYXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50cxgEIAEoDRIU",
+            "CgxsYXRlc3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIpCgZwcm9vZnMY",
+            "ASADKAsyGS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoEbGFjaxgCIAEo",
+            "DjIfLmhvdHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIwCgRMYWNrEgsK",
+            "B05PVEhJTkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklFUxACIr0BCghL",
+            "ZXlQcm9vZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDQoFYmxv",
+            "Y2sYAyABKAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgFIAMoCzIcLmhv",
+            "dHN0dWZmLmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1cmUYBiABKAwS",
+            "MgoMc2lnbmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xpZW50LlNpZ25l",
+            "ZFZhbHVlIisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgMSACIAQFCCAoG",
+            "X3ZhbHVlImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEgASgNEgsKA2tl",
+            "eRgCIAEoDBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2VzdBgEIAEoDBIM",
+            "CgRwYXRoGAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBseRIKCgJpZBgB",
+            "IAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgMEhEKCXNpZ25h",
+            "dHVyZRgEIAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1ZmYuY2xpZW50",
+            "LlF1ZXJ5UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0GAYgASgMIjsK",
+            "B091dGNvbWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIKCgZGQUlMRUQQ",
+            "AhIKCgZERU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVwbGllcxgBIAMo",
+            "CzIbLmhvdHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1YnNjcmliZRIK",
+            "CgJpZBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBCI5CgRQ",
+            "dXNoEgoKAmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3RzdHVmZi5jbGll",
+            "bnQuU2lnbmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASABKAQSDQoFdG9w",
+            "aWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQgASgEEgwKBHBh",
+            "Z2UYBSABKAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgM",
+            "ImwKDVN0YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdl",
+            "c3QYAiABKAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRl",
+            "X3BlbmRpbmdfZXBvY2gYCiABKAgi8QcKC1N0YXR1c1JlcGx5EgoKAmlkGAEg",
+            "ASgEEgwKBHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRl",
+            "ZF9oZWlnaHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xv",
+            "Y2tlZF92aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVy",
+            "c19wcm92ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJIAEoBBIQCgh0",
+            "aW1lb3V0cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29tbWFuZHNfZXhl",
+            "Y3V0ZWQYDCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxzdGF0ZV9kaWdl",
+            "c3QYDiABKAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVfbXMYECABKAQS",
+            "EwoLY3B1X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIgASgEEhMKC29w",
+            "c19tZW1iZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0GBQgASgEEhUK",
+            "DW9sZGVzdF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNoZWQYFiABKAQS",
+            "GQoRc25hcHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVuY2VfY291bnQY",
+            "GCABKA0SEAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRfYXQYHiABKAQS",
+            "GAoQY3B1X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVha19ieXRlcxgp",
+            "IAEoBBITCgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3VudBgrIAEoBBIX",
+            "Cg9hbGxvY2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRlc19zZW50GC0g",
+            "ASgEEhsKE3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoRY2xpZW50X2J5",
+            "dGVzX3NlbnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2VpdmVkGDAgASgE",
+            "Eg8KB2ZsdXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3IAEoDRIVCg1w",
+            "ZW5kaW5nX2Vwb2NoGDggASgJEg0KBWVwb2NoGDwgASgEEhQKDG9ubHlfZm9s",
+            "bG93cxg9IAEoCBINCgVmbG9vchg+IAEoBBIZChFoaWdoZXN0X2NlcnRpZmll",
+            "ZBg/IAEoDBITCgtyZW1lbWJlcmluZxhAIAEoCBIQCghzdG9wcGluZxhBIAEo",
+            "CBIRCgljb25kaXRpb24YQiABKA0SFAoMc2xvd19tZW1iZXJzGEMgAygNIhsK",
+            "CkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVz",
+            "dBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMo",
+            "DCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgM",
+            "EhIKCndpdGhkcmF3YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIKCgJpZBgB",
+            "IAEoBBIPCgdwcm9ibGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2VzEgoKAmlk",
+            "GAEgASgEEg8KB2VuY29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVlc3QSMQoE",
+            "a2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1ZXN0Lktp",
+            "bmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoIYXJndW1l",
+            "bnQYBCABKAwidgoES2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRIRU5USUNB",
+            "VEUQARIOCgpDSEVDS1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVDSFVOSxAE",
+            "EgkKBVBBR0VTEAUSCgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAciLwoLQmFj",
+            "a3VwUmVwbHkSDQoFcGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIgASgIQhqq",
+            "AhdIb3RTdHVmZi5DbGllbnRQcm90b2NvbGIGcHJvdG8z"));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -134,7 +135,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.KeyExchange), global::HotStuff.ClientProtocol.KeyExchange.Parser, new[]{ "ClientKey", "ReplicaKey" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.OpenSession), global::HotStuff.ClientProtocol.OpenSession.Parser, new[]{ "ClientId", "SessionKey", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Signed), global::HotStuff.ClientProtocol.Signed.Parser, new[]{ "Type", "Message", "Signature", "Mac" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "TracesPerSecond" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Segment", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
@@ -151,7 +152,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.QueryReplies), global::HotStuff.ClientProtocol.QueryReplies.Parser, new[]{ "Replies" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Subscribe), global::HotStuff.ClientProtocol.Subscribe.Parser, new[]{ "Id", "Topic", "After" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
@@ -1552,6 +1553,8 @@ namespace HotStuff.ClientProtocol {
       pushesChanges_ = other.pushesChanges_;
       exchangesKeys_ = other.exchangesKeys_;
       history_ = other.history_.Clone();
+      isRestored_ = other.isRestored_;
+      historyId_ = other.historyId_;
       tracesPerSecond_ = other.tracesPerSecond_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
@@ -1780,6 +1783,36 @@ namespace HotStuff.ClientProtocol {
       get { return history_; }
     }
 
+    /// <summary>Field number for the "is_restored" field.</summary>
+    public const int IsRestoredFieldNumber = 17;
+    private bool isRestored_;
+    /// <summary>
+    /// its owner has restored the replica in this epoch, which must therefore end with a salvage
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool IsRestored {
+      get { return isRestored_; }
+      set {
+        isRestored_ = value;
+      }
+    }
+
+    /// <summary>Field number for the "history_id" field.</summary>
+    public const int HistoryIdFieldNumber = 18;
+    private pb::ByteString historyId_ = pb::ByteString.Empty;
+    /// <summary>
+    /// 32 bytes if the epoch has one. The replica closes the connection when it enters another history
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString HistoryId {
+      get { return historyId_; }
+      set {
+        historyId_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
     /// <summary>Field number for the "traces_per_second" field.</summary>
     public const int TracesPerSecondFieldNumber = 20;
     private uint tracesPerSecond_;
@@ -1826,6 +1859,8 @@ namespace HotStuff.ClientProtocol {
       if (PushesChanges != other.PushesChanges) return false;
       if (ExchangesKeys != other.ExchangesKeys) return false;
       if(!history_.Equals(other.history_)) return false;
+      if (IsRestored != other.IsRestored) return false;
+      if (HistoryId != other.HistoryId) return false;
       if (TracesPerSecond != other.TracesPerSecond) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
@@ -1850,6 +1885,8 @@ namespace HotStuff.ClientProtocol {
       if (PushesChanges != false) hash ^= PushesChanges.GetHashCode();
       if (ExchangesKeys != false) hash ^= ExchangesKeys.GetHashCode();
       hash ^= history_.GetHashCode();
+      if (IsRestored != false) hash ^= IsRestored.GetHashCode();
+      if (HistoryId.Length != 0) hash ^= HistoryId.GetHashCode();
       if (TracesPerSecond != 0) hash ^= TracesPerSecond.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
@@ -1930,6 +1967,14 @@ namespace HotStuff.ClientProtocol {
         output.WriteBool(ExchangesKeys);
       }
       history_.WriteTo(output, _repeated_history_codec);
+      if (IsRestored != false) {
+        output.WriteRawTag(136, 1);
+        output.WriteBool(IsRestored);
+      }
+      if (HistoryId.Length != 0) {
+        output.WriteRawTag(146, 1);
+        output.WriteBytes(HistoryId);
+      }
       if (TracesPerSecond != 0) {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
@@ -2005,6 +2050,14 @@ namespace HotStuff.ClientProtocol {
         output.WriteBool(ExchangesKeys);
       }
       history_.WriteTo(ref output, _repeated_history_codec);
+      if (IsRestored != false) {
+        output.WriteRawTag(136, 1);
+        output.WriteBool(IsRestored);
+      }
+      if (HistoryId.Length != 0) {
+        output.WriteRawTag(146, 1);
+        output.WriteBytes(HistoryId);
+      }
       if (TracesPerSecond != 0) {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
@@ -2065,6 +2118,12 @@ namespace HotStuff.ClientProtocol {
         size += 1 + 1;
       }
       size += history_.CalculateSize(_repeated_history_codec);
+      if (IsRestored != false) {
+        size += 2 + 1;
+      }
+      if (HistoryId.Length != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeBytesSize(HistoryId);
+      }
       if (TracesPerSecond != 0) {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(TracesPerSecond);
       }
@@ -2126,6 +2185,12 @@ namespace HotStuff.ClientProtocol {
         ExchangesKeys = other.ExchangesKeys;
       }
       history_.Add(other.history_);
+      if (other.IsRestored != false) {
+        IsRestored = other.IsRestored;
+      }
+      if (other.HistoryId.Length != 0) {
+        HistoryId = other.HistoryId;
+      }
       if (other.TracesPerSecond != 0) {
         TracesPerSecond = other.TracesPerSecond;
       }
@@ -2210,6 +2275,14 @@ namespace HotStuff.ClientProtocol {
           }
           case 130: {
             history_.AddEntriesFrom(input, _repeated_history_codec);
+            break;
+          }
+          case 136: {
+            IsRestored = input.ReadBool();
+            break;
+          }
+          case 146: {
+            HistoryId = input.ReadBytes();
             break;
           }
           case 160: {
@@ -2297,6 +2370,14 @@ namespace HotStuff.ClientProtocol {
           }
           case 130: {
             history_.AddEntriesFrom(ref input, _repeated_history_codec);
+            break;
+          }
+          case 136: {
+            IsRestored = input.ReadBool();
+            break;
+          }
+          case 146: {
+            HistoryId = input.ReadBytes();
             break;
           }
           case 160: {
@@ -7493,6 +7574,7 @@ namespace HotStuff.ClientProtocol {
       height_ = other.height_;
       page_ = other.page_;
       session_ = other.session_;
+      historyId_ = other.historyId_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -7586,6 +7668,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "history_id" field.</summary>
+    public const int HistoryIdFieldNumber = 7;
+    private pb::ByteString historyId_ = pb::ByteString.Empty;
+    /// <summary>
+    /// as in Welcome
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString HistoryId {
+      get { return historyId_; }
+      set {
+        historyId_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -7607,6 +7704,7 @@ namespace HotStuff.ClientProtocol {
       if (Height != other.Height) return false;
       if (Page != other.Page) return false;
       if (Session != other.Session) return false;
+      if (HistoryId != other.HistoryId) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -7620,6 +7718,7 @@ namespace HotStuff.ClientProtocol {
       if (Height != 0UL) hash ^= Height.GetHashCode();
       if (Page.Length != 0) hash ^= Page.GetHashCode();
       if (Session.Length != 0) hash ^= Session.GetHashCode();
+      if (HistoryId.Length != 0) hash ^= HistoryId.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -7662,6 +7761,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(50);
         output.WriteBytes(Session);
       }
+      if (HistoryId.Length != 0) {
+        output.WriteRawTag(58);
+        output.WriteBytes(HistoryId);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -7696,6 +7799,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(50);
         output.WriteBytes(Session);
       }
+      if (HistoryId.Length != 0) {
+        output.WriteRawTag(58);
+        output.WriteBytes(HistoryId);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -7723,6 +7830,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (Session.Length != 0) {
         size += 1 + pb::CodedOutputStream.ComputeBytesSize(Session);
+      }
+      if (HistoryId.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(HistoryId);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -7753,6 +7863,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.Session.Length != 0) {
         Session = other.Session;
+      }
+      if (other.HistoryId.Length != 0) {
+        HistoryId = other.HistoryId;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -7797,6 +7910,10 @@ namespace HotStuff.ClientProtocol {
             Session = input.ReadBytes();
             break;
           }
+          case 58: {
+            HistoryId = input.ReadBytes();
+            break;
+          }
         }
       }
     #endif
@@ -7838,6 +7955,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 50: {
             Session = input.ReadBytes();
+            break;
+          }
+          case 58: {
+            HistoryId = input.ReadBytes();
             break;
           }
         }
@@ -11988,4 +12109,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 14b81c56e6e75de901b10499bbb5867be7b9f637d2890e8ca4c364da9b1e7444 src/network/HotStuff.ClientProtocol/proto/client.proto
+// f23dd162e55d1916b6f601e725dcf8e11e90ed57c482cf58b4ef733cf4c3704a src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -13,8 +13,9 @@ internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Cont
 /// </summary>
 internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesis, Height first)
 {
-    private readonly List<string> _directories = ByLastEpoch([.. archives.SelectMany(ArchiveFile.BranchesOf)], genesis);
     private readonly HistoryProofs _decoder = new(genesis);
+    private readonly Dictionary<string, List<Handover>> _handovers = new(StringComparer.Ordinal);
+    private List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
 
     /// <summary>The height of the next block.</summary>
     public Height Next { get; private set; } = first;
@@ -24,27 +25,40 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         ? Read(_directories.Count - 1, end: null)
         : throw new StoreException($"{_directories[^1]} has no archive files");
 
-    /// <summary>The unverified handovers in all files, by epoch.</summary>
+    /// <summary>The unverified handovers that the keepers of the archives have followed, by epoch.</summary>
     public IEnumerable<Handover> Handovers(WorkProgress progress)
     {
-        var files = _directories.SelectMany(ArchiveFile.In).ToList();
-        List<Handover> handovers = [];
-        foreach (var (index, file) in files.Index())
+        List<Handover> all = [];
+        var searched = 0;
+        foreach (var archive in archives)
         {
-            progress.Count("searched for epochs", "files", index, files.Count);
-            handovers.AddRange(file.IntactContents(RecordKind.Handover).Select(one => HandoverCodec.TryDecode(one)).OfType<Handover>());
+            var followed = new FollowedEpochs();
+            foreach (var branch in ArchiveFile.BranchesOf(archive))
+                (_handovers[branch] = [.. ArchiveFile.In(branch).SelectMany(HandoversIn)]).ForEach(one => followed.TryAdd(one));
+            all.AddRange(followed.Handovers);
         }
 
-        return handovers.OrderBy(handover => handover.End.Epoch);
+        return all.OrderBy(handover => handover.End.Epoch);
+
+        IEnumerable<Handover> HandoversIn(ArchiveFile file)
+        {
+            progress.Count("searched for epochs", "files", searched++);
+            return file.IntactContents(RecordKind.Handover).Select(one => HandoverCodec.TryDecode(one)).OfType<Handover>();
+        }
     }
 
-    /// <summary>Only the last epoch of a directory can have abandoned blocks, so one that reaches a later epoch takes priority.</summary>
-    private static List<string> ByLastEpoch(List<string> directories, Genesis genesis)
+    /// <summary>
+    /// Gives priority to the directories that follow the history into a later epoch, because only their last one can have abandoned blocks.
+    /// Call it after <see cref="Handovers"/>. The branches of a single archive are in that order already.
+    /// </summary>
+    public void OrderBy(ChainHistory history)
     {
-        return [.. directories[..^1].OrderBy(LastEpochOf), directories[^1]];
+        _directories = [.. _directories[..^1].OrderBy(LastEpochOf), _directories[^1]];
 
-        long LastEpochOf(string directory) => Enumerable.Reverse(ArchiveFile.In(directory))
-            .Select(file => file.ReadIntact(genesis).Last).FirstOrDefault(last => last is not null)?.Epoch.Number ?? 0;
+        Epoch LastEpochOf(string directory) =>
+            _handovers.GetValueOrDefault(directory)?.Find(one => history.EndOf(one.End.Epoch) != one.End.Statement)?.End.Epoch
+            ?? Enumerable.Reverse(ArchiveFile.In(directory))
+                .Select(file => file.ReadIntact(genesis).Last).FirstOrDefault(last => last is not null)?.Epoch ?? Epoch.Genesis;
     }
 
     /// <summary>Reads up to, but excluding, the block at <paramref name="end"/>.</summary>

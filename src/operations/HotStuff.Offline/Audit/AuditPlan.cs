@@ -54,16 +54,26 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     // The backup may be older than the trusted epochs, because the archive connects it to them.
     private static Genesis WithoutEpochs(Genesis genesis) => genesis.Trusting([]);
 
+    /// <summary>Most blocks are read from only one archive, so the epochs of all are compared first.</summary>
+    private void LearnEpochs(EpochChain trusted, ArchiveReader reader, ArchiveVerifier verifier, KnownEpochs epochs)
+    {
+        foreach (var handover in trusted.Since(Epoch.Genesis))
+            verifier.Learn(handover);
+        if (Archives.Count == 1)
+            return;
+        // A trusted restore explains a second end of its epoch.
+        foreach (var handover in reader.Handovers(Progress).Where(one => trusted.Find(one.End.Epoch.Next)?.Salvage is null))
+            verifier.Learn(handover);
+        reader.OrderBy(epochs.Chain.History);
+    }
+
     private string Audit(Genesis genesis, KnownEpochs epochs, Block? start, AuditExecution? execution)
     {
         start ??= Block.Genesis(genesis.ChainId);
         var tally = new Tally(execution);
         var verifier = new ArchiveVerifier(new HistoryProofs(genesis, epochs), start, tally);
         var reader = new ArchiveReader(Archives, genesis, start.Height.Next);
-        // Most blocks are read from only one archive, so compare the epochs of all first.
-        var archived = Archives.Count > 1 ? reader.Handovers(Progress) : [];
-        foreach (var handover in EpochChain.TrustedBy(genesis).Since(Epoch.Genesis).Concat(archived))
-            verifier.Learn(handover);
+        LearnEpochs(EpochChain.TrustedBy(genesis), reader, verifier, epochs);
         foreach (var record in reader.ReadAll())
         {
             verifier.Take(record);

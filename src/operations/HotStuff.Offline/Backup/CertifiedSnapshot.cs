@@ -39,6 +39,13 @@ internal abstract class CertifiedSnapshot(CheckpointCertificate checkpoint, Snap
             yield return page;
     }
 
+    /// <summary>Loads the snapshot into a state, without the entries of its pages.</summary>
+    public void LoadInto(ReplicatedState state)
+    {
+        using var contents = Open();
+        state.Restore(contents, Chain, restorePages: _ => { });
+    }
+
     /// <summary>Returns the chunks and then the pages, as the records of a backup.</summary>
     public abstract IEnumerable<FileRecord> ReadAll();
 

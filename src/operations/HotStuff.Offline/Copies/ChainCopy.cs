@@ -16,7 +16,7 @@ internal sealed class ChainCopy(string name) : IDisposable
     private const long MaxHandoverBytes = 256 * 1024 * 1024;
 
     private readonly Stack<IDisposable> _owned = [];
-    private readonly Dictionary<EndStatement, Handover> _handovers = [];
+    private readonly FollowedEpochs _epochs = new();
     private long _handoverBytes;
     private long _runBytes;
     private int _breaks;
@@ -26,7 +26,7 @@ internal sealed class ChainCopy(string name) : IDisposable
     /// <summary>The first problem that was found, in a line that names the copy.</summary>
     public string? Problem { get; private set; }
 
-    public IEnumerable<Handover> Handovers => _handovers.Values;
+    public IEnumerable<Handover> Handovers => _epochs.Handovers;
 
     public List<BlockRun> Runs { get; } = [];
 
@@ -89,7 +89,7 @@ internal sealed class ChainCopy(string name) : IDisposable
 
     public void Add(Handover handover)
     {
-        if (_handovers.TryAdd(handover.End.Statement, handover))
+        if (_epochs.TryAdd(handover))
             _handoverBytes += HandoverCodec.Encode(handover).Length;
     }
 

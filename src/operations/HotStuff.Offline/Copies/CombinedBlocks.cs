@@ -78,9 +78,14 @@ internal sealed class CombinedBlocks
         _progress.Count("verified", "certificates", ++_checked);
         if (_epochs.History.IsSigned(certificate))
             return Find(height, certificate.Block) is (_, [.., var block]) ? new CertifiedBlock(height, block.Time, certificate) : null;
-        if (!_epochs.History.Knows(certificate.Statement.Epoch))
+        if (certificate.Statement.Phase == Phase.Status)
+            return null;
+        // The epochs that a restore gave up have other signatures, and may have higher numbers.
+        if ((_epochs.Find(certificate.Statement.Epoch) ?? _epochs.Latest).Limits.HistoryId != default)
+            copy.Note($"its certificate of block {height.Number} is forged, or is of an epoch that was lost or that nothing proves");
+        else if (!_epochs.History.Knows(certificate.Statement.Epoch))
             copy.Note(CombinedEpochs.Unknown(certificate.Statement.Epoch));
-        else if (certificate.Statement.Phase != Phase.Status)
+        else
             copy.Note($"its certificate of block {height.Number} is forged");
         return null;
     }

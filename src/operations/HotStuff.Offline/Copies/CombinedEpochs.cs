@@ -32,7 +32,7 @@ internal static class CombinedEpochs
     }
 
     public static string Unknown(Epoch epoch) =>
-        $"it claims epoch {epoch.Number}, which nothing proves. If that epoch began, do not continue without a recent genesis file";
+        $"it claims epoch {epoch.Number}, which nothing proves. If that epoch began, add a copy or a genesis file that has it";
 
     // Retired keys can make a false history as long as they like, and one member can hand in many copies of it.
     private static StoreException Undecided(ChainCopy first, ChainCopy second, string conflict) =>

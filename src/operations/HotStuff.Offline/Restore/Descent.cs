@@ -1,5 +1,6 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Offline;
 
@@ -18,6 +19,12 @@ internal sealed class Descent(CertifiedBlock top, EpochChain epochs, RestoreOpti
 
     /// <summary>The commands above <see cref="Kept"/>, including retries.</summary>
     public long DroppedCommands { get; private set; }
+
+    /// <summary>Whether a command or a salvage above <see cref="Kept"/> may have revoked a key.</summary>
+    public bool DropsRevocations { get; private set; }
+
+    /// <summary>The blocks from <see cref="Top"/> down.</summary>
+    public List<BlockRun> AllRuns { get; } = [];
 
     /// <summary>The block that ends the latest epoch, although no copy proves that the next one began.</summary>
     public Block? Closing { get; private set; }
@@ -43,6 +50,7 @@ internal sealed class Descent(CertifiedBlock top, EpochChain epochs, RestoreOpti
 
             if (found.FindLast(block => block.Height <= Kept?.Height) is { } last)
                 Runs.Add(run.UpTo(last));
+            AllRuns.Add(run.UpTo(found[^1]));
             Bottom = run.Low;
             progress.Count("verified", "blocks", top.Height.Number - Bottom.Number);
         }
@@ -52,12 +60,23 @@ internal sealed class Descent(CertifiedBlock top, EpochChain epochs, RestoreOpti
     {
         if (Backup.IsClosing(block, epochs))
             Closing = block;
+        DropsRevocations |= Kept is null && block.IsOpening && epochs.Find(block.Epoch)?.Limits.Revoked.All.IsEmpty == false;
         if (Kept is not null || EpochChange.In(block) is not null)
             return;
         // A salvage must name a QC. In the one-round protocol, a child may carry statuses instead.
         if (options.Keeps(block) && epochs.History.IsSigned(certificate))
             Kept = new CertifiedBlock(block.Height, block.Time, certificate);
         else
-            DroppedCommands += block.CommandCount;
+            Drop(block);
+    }
+
+    private void Drop(Block block)
+    {
+        DroppedCommands += block.CommandCount;
+        foreach (var batch in block.Segments)
+        {
+            foreach (var command in batch)
+                DropsRevocations |= RightsCommand.IsRevocation(command.Span);
+        }
     }
 }

@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Crypto;
 
 namespace HotStuff.Offline;
 
@@ -14,9 +15,16 @@ internal static class RestoreChecks
             : $"{intact} replicas are running with these blocks, and {status.Configuration.Committee.Quorum} are needed to "
                 + "tell this one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
 
-    /// <summary>One faulty replica must not be able to prevent the restore, so only a proof or f+1 reports count.</summary>
+    /// <summary>A node follows the epochs in its genesis file, because its owner vouches for them.</summary>
+    public static string? WhyNotWith(Genesis genesis, ProvenHistory history) => genesis.Handovers.Length > history.Last.Epoch.Number
+        ? $"the restored history ends in epoch {history.Last.Epoch.Number}, but the genesis file lists epoch {genesis.Handovers.Length}: "
+            + "to give up the later epochs, use the original genesis file, for the nodes too"
+        : null;
+
+    /// <summary>One faulty replica or old disk must not be able to prevent the restore, so only f+1 reports count.</summary>
     public static string? WhyNotLost(ProvenHistory history, ChainStatus status) =>
-        status.Configuration.Epoch > history.Epochs.Latest.Epoch
+        SalvageChoice.ReportsOf(status).Count < status.Configuration.Committee.OneHonest ? null
+        : status.Configuration.Epoch > history.Epochs.Latest.Epoch
             ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the copies end in epoch "
                 + $"{history.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or add a newer copy"
         : status.Epochs is { } epochs && history.WhyNotIn(epochs) is { } problem ? problem

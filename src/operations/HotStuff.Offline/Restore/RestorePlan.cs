@@ -25,6 +25,7 @@ internal sealed class RestorePlan
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
         History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs);
+        Carried = new CarriedKeys(History.Epochs.Latest, Epochs.Latest, DroppedRevocations.Of(this, genesis, progress));
     }
 
     public IReadOnlyList<ChainCopy> Copies { get; }
@@ -46,13 +47,7 @@ internal sealed class RestorePlan
         ? $"{HolderOf(newest.Top)} reaches height {newest.Top.Height.Number}, but {why}"
         : null;
 
-    /// <summary>Why a lost chain must not continue from this history; null if it may.</summary>
-    public string? WhyNotLastEpoch => History.Last.Epoch < Epochs.Latest.Epoch && Epochs.End!.Statement.Height.Next is var start
-        ? $"the history ends at height {History.Last.Height.Number} in epoch {History.Last.Epoch.Number}, but epoch "
-            + $"{Epochs.Latest.Epoch.Number} began at height {start.Number}. A lost chain cannot continue below that height, because its "
-            + "replicas would sign a second end of an epoch: "
-            + (Descent.Top.Height >= start ? "choose a later height or time" : WhyNotNewest ?? "add a copy that has the later blocks")
-        : null;
+    public CarriedKeys Carried { get; }
 
     /// <summary>The newest block that a copy has a valid certificate of; null if there is none.</summary>
     public CertifiedBlock? HeadOf(ChainCopy copy) => _heads[copy].FirstOrDefault();
@@ -73,7 +68,7 @@ internal sealed class RestorePlan
             {
                 throw Failure(
                     $"block {closing.Height.Number} in {HolderOf(head)} ends epoch {closing.Epoch.Number}, so the next epoch may have "
-                    + "begun: add a copy or a genesis file that has it. Only if all owners know that it never began, "
+                    + "begun: add a copy or a genesis file that has it. To give that epoch up, "
                     + $"use --to-height {closing.Height.Number - 1}");
             }
 

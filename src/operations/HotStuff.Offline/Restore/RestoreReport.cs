@@ -29,8 +29,15 @@ internal sealed class RestoreReport(RestorePlan plan)
         yield return top.Height > last.Height
             ? $"This gives up {plan.Descent.DroppedCommands} commands that the copies have, up to {Position(top.Height, top.Time)}."
             : "No copy can show that the chain ended there, so compare the epoch and the view with the other owners' copies.";
-        yield return "Idempotency keys and revocations of lost commands are forgotten, and timers that fired since then fire again.";
-        yield return $"Continue only if epoch {last.Epoch.Number} is the last epoch that began.";
+        yield return "Idempotency keys of lost commands are free again, and timers that fired since then fire again.";
+        if (last.Epoch < plan.Epochs.Latest.Epoch)
+        {
+            yield return $"warning: this gives up all epochs after epoch {last.Epoch.Number}, and the chain had reached "
+                + $"{plan.Epochs.Latest.Epoch.Number}. The replicas need the keys that they had then, and signers an empty record";
+        }
+
+        foreach (var line in plan.Carried.Describe())
+            yield return line;
     }
 
     private string Describe(ChainCopy copy)

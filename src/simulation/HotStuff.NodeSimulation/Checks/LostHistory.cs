@@ -8,12 +8,14 @@ internal sealed class LostHistory(NodeWorld world, Block approved, IEnumerable<B
     private readonly ILookup<ClientId, SegmentKey> _batches = committed.Where(block => block.Height > approved.Height)
         .SelectMany(block => block.Segments).ToLookup(batch => batch.Client, batch => batch.Key);
 
+    private readonly HashSet<BlockId> _blocks = [.. committed.Where(block => block.Height > approved.Height).Select(block => block.Id)];
     private long _sequence;
 
     public int Commands => _batches.Sum(batches => batches.Sum(batch => batch.Count));
 
     /// <summary>The blocks that end the epoch after the restore are in the salvage's views.</summary>
-    public bool Has(Block block) => block.Epoch == approved.Epoch && block.Height > approved.Height && block.View < Salvage.FirstView;
+    public bool Has(Block block) =>
+        _blocks.Contains(block.Id) || (block.Epoch == approved.Epoch && block.Height > approved.Height && block.View < Salvage.FirstView);
 
     public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command) => _sequence = sequence;
 

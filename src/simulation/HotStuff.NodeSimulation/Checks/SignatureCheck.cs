@@ -20,7 +20,7 @@ internal sealed class SignatureCheck(NodeWorld world)
         RecordedStatement.Vote vote => (vote.Statement.Epoch, vote.Statement.Step),
         RecordedStatement.Proposal proposal => (proposal.Epoch, proposal.View),
         RecordedStatement.Checkpoint checkpoint => (checkpoint.Statement.Epoch, checkpoint.Statement.Height),
-        RecordedStatement.End end => (end.Statement.Epoch, 0),
+        // The owners decide on a second end of an epoch.
         _ => null,
     };
 
@@ -29,9 +29,11 @@ internal sealed class SignatureCheck(NodeWorld world)
         if (!node.IsByzantine && StatementKind.Of(bytes) is { } kind
             && RecordedStatement.TryRead(world.Genesis.ChainId, kind, bytes) is { } statement && SlotOf(statement) is var (epoch, slot))
         {
-            signed(new Place(node.Id, kind, epoch, slot), statement);
+            signed(new Place(node.Id, kind, epoch, HistoryOf(epoch), slot), statement);
         }
     });
 
-    private sealed record Place(ReplicaId Replica, StatementKind Kind, Epoch Epoch, object Slot);
+    private Digest? HistoryOf(Epoch epoch) => world.Operator.Epochs.ElementAtOrDefault((int)epoch.Number)?.Limits.HistoryId;
+
+    private sealed record Place(ReplicaId Replica, StatementKind Kind, Epoch Epoch, Digest? History, object Slot);
 }

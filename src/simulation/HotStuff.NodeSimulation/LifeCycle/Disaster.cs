@@ -7,8 +7,13 @@ namespace HotStuff.NodeSimulation;
 /// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back from what survives.</summary>
 internal sealed class Disaster(NodeWorld world)
 {
+    // A decision's view is a time, and its views cover the next second.
+    private static readonly TimeSpan BetweenDecisions = TimeSpan.FromSeconds(3);
+
     private readonly BackupOperator _backups = new(world);
     private readonly SignatureCheck _signatures = new(world);
+    private Genesis _distributed = world.Genesis;
+    private int? _daysAhead;
     private bool _isClientTold;
 
     private SimulatedProcess Process => _backups.Process;
@@ -27,8 +32,29 @@ internal sealed class Disaster(NodeWorld world)
         await using var survivor = new ReconnectingClient(
             site.OptionsOf(Process, backup.Epochs) with { HistoryChanged = _ => _isClientTold = true });
         await SubmitAsync(survivor);
-        await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
+        _distributed = world.Operator.Distributed;
+        if (world.Plan.Mishap == Mishap.LostEpoch)
+            await world.Operator.ChangeAsync("an epoch that will be lost", NextEpoch.Draft(world.Operator.Current));
+        if (world.Plan.Mishap is Mishap.Drill or Mishap.WithdrawnRestore && world.Member is { } member)
+        {
+            member.KeepOffering(new UnusedRestore(world, member.Node.Id, backup, Process.Time.GetUtcNow()));
+            await Process.Delay(BetweenDecisions);
+        }
 
+        if (world.Plan.Mishap == Mishap.RepeatedRestore)
+        {
+            await LoseAndRestoreAsync(nodes, copies, backup, site, survivor);
+            await Process.Delay(BetweenDecisions);
+        }
+
+        await LoseAndRestoreAsync(nodes, copies, backup, site, survivor);
+    });
+
+    private async Task LoseAndRestoreAsync(
+        List<SimulatedNode> nodes, SurvivingCopies copies, Backup backup, NewSite site, ReconnectingClient survivor)
+    {
+        await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
+        _isClientTold = false;
         var starts = await LoseAsync(nodes, copies, backup);
         backup = copies.Combine(nodes, backup);
         var lostAt = await RestoreAsync(nodes, backup);
@@ -42,13 +68,16 @@ internal sealed class Disaster(NodeWorld world)
         await world.Operator.SalvageAsync(backup.Certificate);
         if (world.Member is { StartsWithOldDisk: true, Node: var hostile })
         {
+            // The disk's epoch has the same number as the one that has just begun.
+            if (world.Plan.LosesEpochs)
+                await Process.Delay(BetweenDecisions);
             hostile.Crash(TimeSpan.Zero, losesPower: false);
             _backups.Restore(hostile, backup, lostAt);
         }
 
         await submitted;
         await ResumeAsync(survivor, backup);
-    });
+    }
 
     /// <summary>Returns the actions that start the nodes again.</summary>
     private async Task<List<Action>> LoseAsync(List<SimulatedNode> nodes, SurvivingCopies copies, Backup backup)
@@ -66,11 +95,12 @@ internal sealed class Disaster(NodeWorld world)
     private async Task<DateTimeOffset> RestoreAsync(List<SimulatedNode> nodes, Backup backup)
     {
         world.Chain.RollBackTo(backup);
+        world.Operator.RollBackTo(backup.Last.Epoch, _distributed);
         _signatures.Compare(nodes);
         if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
             world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");
         // The machines of the restore may have a wrong clock.
-        var lostAt = Process.Time.GetUtcNow().AddDays(Process.Machine.Dice.Chance(100) ? 3 : 0);
+        var lostAt = Process.Time.GetUtcNow().AddDays(_daysAhead ??= Process.Machine.Dice.Chance(100) ? 3 : 0);
         foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
             _backups.Restore(node, backup, lostAt);
         return lostAt;

@@ -65,6 +65,15 @@ internal sealed class Operator
 
     public void Distribute(ReplicaMoves moves) => Distributed = Distributed.With(moves);
 
+    /// <summary>Gives up the epochs after a backup, and returns to the genesis file of that time.</summary>
+    public void RollBackTo(Epoch kept, Genesis distributed)
+    {
+        if (_epochs.RemoveAll(epoch => epoch.Epoch > kept) == 0)
+            return;
+        Distributed = distributed;
+        _world.Count("restores to before an epoch");
+    }
+
     /// <summary>Null if the chain has no authorities.</summary>
     public ClientCredentials? Grant(
         SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")

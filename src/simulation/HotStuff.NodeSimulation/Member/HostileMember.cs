@@ -20,6 +20,8 @@ internal sealed class HostileMember(NodeWorld world, SimulatedNode node, Dice di
 
     public void KeepDisk() => _hoard.KeepDisk();
 
+    public void KeepOffering(UnusedRestore restore) => Repeat(restore.Offer);
+
     public void Start(TimeSpan draftsAfter)
     {
         world.Note($"the owner of {node.Id} is hostile: {world.Plan.Tactics}");

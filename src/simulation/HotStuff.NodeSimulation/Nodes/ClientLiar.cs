@@ -23,6 +23,7 @@ internal sealed class ClientLiar
     private ByteString _earlierAnswer = ByteString.Empty;
     private ClientId _client;
     private Epoch _epoch;
+    private SigningScope _scope;
 
     private ClientLiar(SimulatedStream toClient, IReplicaSigner signer, ChainId chain, Dice dice)
     {
@@ -129,6 +130,8 @@ internal sealed class ClientLiar
 
     private void OnResponse(byte[] frame)
     {
+        if (TypeOf(frame) == FrameType.Signed && Parse(Parsers.Signed, frame) is { Type: (uint)FrameType.Welcome } first)
+            _scope = new SigningScope(_chain, WireValues.History(Parsers.Welcome.ParseFrom(first.Message).HistoryId));
         if (OnlyEchoes && LatestAnswersIn(frame).Any())
             return;
         var lies = _dice.Chance(LiesPerMille);
@@ -151,7 +154,7 @@ internal sealed class ClientLiar
             // The other results of a false tree are true, so the liar's signature ends up in their receipts.
             var sent = replies.IsTree ? _submitted.GetValueOrDefault(new(_client, batch[0].FirstSequence, batch[0].Count)) : null;
             var digest = sent is null ? SegmentResults.ReceiptsOf(batch) : ReceiptDigests.OfList([new ReceiptTree(sent, batch[0]).Digest]);
-            var statement = SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest);
+            var statement = _scope.Bind(SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest));
             (replies.IsTree, replies.Mac) = (sent is not null, ByteString.Empty);
             replies.Signature = ByteString.CopyFrom(_signer.Sign(statement).Bytes.Span);
         }
@@ -239,7 +242,8 @@ internal sealed class ClientLiar
                     IsValueSigned = true,
                     SignedValue = "forged"u8.ToArray(),
                 },
-                _signer));
+                _signer,
+                _scope));
         }
 
         return forged;

@@ -108,7 +108,7 @@ internal sealed class HostileClient(
 
     private async Task OpenSessionAsync()
     {
-        _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32), world.Operator.Current.Limits.History);
+        _session = ClientSigner.Create(Chain, world.Chain.Height, process.RandomBytes(32), world.Operator.Current.Limits);
         _sequence = 1;
         await SendAsync(FrameType.OpenSession, HandshakeMessages.OpenSession(Chain, replica, _session, _nonce));
     }

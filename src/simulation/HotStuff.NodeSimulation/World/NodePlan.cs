@@ -78,9 +78,13 @@ internal sealed record NodePlan
     public required int LostBlocks { get; init; }
 
     /// <summary>Whether the chain comes back from a disaster at new addresses.</summary>
-    public required bool LosesAddresses { get; init; }
+    public required bool LosesAddresses { get => field && Mishap != Mishap.RepeatedRestore; init; }
 
-    public required Survivors Survivors { get; init; }
+    public required Survivors Survivors { get => LosesEpochs ? Survivors.None : field; init; }
+
+    public Mishap Mishap { get; init; }
+
+    public bool LosesEpochs => Mishap is Mishap.LostEpoch or Mishap.RepeatedRestore;
 
     private bool HasDisaster => Faults.Any(fault =>
         fault.Kind == NodeFaults.Disaster || (fault.Kind == NodeFaults.LifeCycle && Events.Contains(LifeEvent.Disaster)));
@@ -144,7 +148,11 @@ internal sealed record NodePlan
         };
         if (plan.HasAuthorities && dice.Chance(500))
             plan = plan with { Tactics = plan.Tactics | Tactics.Takeover };
-        return plan with { HasCrowd = spec.Service is null && NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(300) };
+        return plan with
+        {
+            HasCrowd = spec.Service is null && NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(300),
+            Mishap = spec.Service is null && dice.Chance(700) ? dice.Pick(Enum.GetValues<Mishap>()) : Mishap.None,
+        };
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Defaults with

@@ -14,24 +14,24 @@ internal static class ByzantineSigning
         self.Others().Select(other => new Effect.Send(other, message));
 
     public static Vote Vote(this ByzantineContext self, VoteStatement statement) =>
-        new(statement, new SignatureShare(self.Id(), self.Signer.SignShare(SignedBytes.Vote(self.Committee.Chain, statement))));
+        new(statement, new SignatureShare(self.Id(), self.Signer.SignShare(self.Committee.Scope.Vote(statement))));
 
     public static IEnumerable<Vote> Votes(this ByzantineContext self, Block block) =>
         self.Rules.Phases.Select(phase => self.Vote(new VoteStatement(block.Epoch, block.View, block.Id, phase)));
 
     public static Proposal Propose(this ByzantineContext self, Block block, TimeoutCertificate? entry) =>
-        new(block, entry, self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, block.Epoch, block.View, block.Id)));
+        new(block, entry, self.Signer.Sign(self.Committee.Scope.Proposal(block.Epoch, block.View, block.Id)));
 
     public static ViewStatus With(this ByzantineContext self, ViewStatus status, VotedBlock? last) => status with
     {
         Signed = new SignedStatus(
-            self.Id(), last, self.Signer.Sign(SignedBytes.Status(self.Committee.Chain, status.Epoch, status.View, last))),
+            self.Id(), last, self.Signer.Sign(self.Committee.Scope.Status(status.Epoch, status.View, last))),
     };
 
     public static Complaint Complain(this ByzantineContext self, View view, Vote? lastVote)
     {
         var statement = new ComplaintStatement(self.Committee.Epoch, view);
-        var share = new SignatureShare(self.Id(), self.Signer.SignShare(SignedBytes.Complaint(self.Committee.Chain, statement)));
+        var share = new SignatureShare(self.Id(), self.Signer.SignShare(self.Committee.Scope.Complaint(statement)));
         var record = self.Replica.Record;
         return new Complaint(statement, share, record.HighQc, record.HighTc?.View.Next == view ? record.HighTc : null, lastVote);
     }

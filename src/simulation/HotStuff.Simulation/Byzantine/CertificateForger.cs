@@ -16,7 +16,7 @@ internal sealed class CertificateForger(Notebook notes, Random random)
             1 => record.HighQc with { Statement = record.HighQc.Statement with { Epoch = new Epoch(1) } },
             2 when notes.Votes.Count > 0 => FromVotes(self, notes.Votes[random.Next(notes.Votes.Count)].Statement),
             _ => new QuorumCertificate(
-                statement, Signature(self, SignedBytes.Vote(self.Committee.Chain, statement), record.HighQc.Signature, [])),
+                statement, Signature(self, self.Committee.Scope.Vote(statement), record.HighQc.Signature, [])),
         };
     }
 
@@ -26,7 +26,7 @@ internal sealed class CertificateForger(Notebook notes, Random random)
         var shares = notes.Complaints.Where(complaint => complaint.Statement == statement).Select(complaint => complaint.Share);
         var good = self.Replica.Record.HighTc?.Signature ?? self.Replica.Record.HighQc.Signature;
         return new TimeoutCertificate(
-            statement, Signature(self, SignedBytes.Complaint(self.Committee.Chain, statement), good, [.. shares]));
+            statement, Signature(self, self.Committee.Scope.Complaint(statement), good, [.. shares]));
     }
 
     private QuorumCertificate FromVotes(ByzantineContext self, VoteStatement statement)
@@ -34,7 +34,7 @@ internal sealed class CertificateForger(Notebook notes, Random random)
         var shares = notes.Votes.Where(vote => vote.Statement == statement).Select(vote => vote.Share);
         return new QuorumCertificate(
             statement,
-            Signature(self, SignedBytes.Vote(self.Committee.Chain, statement), self.Replica.Record.HighQc.Signature, [.. shares]));
+            Signature(self, self.Committee.Scope.Vote(statement), self.Replica.Record.HighQc.Signature, [.. shares]));
     }
 
     private Signature Signature(ByzantineContext self, byte[] statement, Signature good, List<SignatureShare> others)

@@ -47,7 +47,7 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
                 own,
                 proposal.Block.Id,
                 self.Id(),
-                self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, self.Committee.Epoch, own, proposal.Block.Id)));
+                self.Signer.Sign(self.Committee.Scope.Proposal(self.Committee.Epoch, own, proposal.Block.Id)));
     }
 
     /// <summary>

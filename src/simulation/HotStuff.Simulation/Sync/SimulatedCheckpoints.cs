@@ -80,7 +80,7 @@ internal sealed class SimulatedCheckpoint(Block block, SimulatedEpoch epoch, IRe
     {
         var manifest = SnapshotManifest.Of(block, new ReadOnlySequence<byte>(Contents), SimulatedCheckpoints.Limits.SnapshotChunkBytes);
         var statement = new CheckpointStatement(block.Epoch, block.Height, block.Id, manifest.Digest);
-        var signed = SignedBytes.Checkpoint(epoch.Committee.Chain, statement);
+        var signed = epoch.Committee.Scope.Checkpoint(statement);
         SignatureShare[] shares = [.. signers.Select(signer => new SignatureShare(signer, new ModelSigner(signer).SignShare(signed)))];
         return new StoredSnapshot(manifest, epoch.Verifier.Combine(statement, shares).Certificate?.Value);
     }

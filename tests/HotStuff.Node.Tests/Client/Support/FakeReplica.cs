@@ -113,7 +113,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         _chain = chain;
         if (chain.Latest.Find(Replica) is { } described)
             _signer = cluster.SignerOf(described);
-        _signatures?.Renew(_signer, _signatures.Verifier);
+        _signatures?.Renew(_signer, chain.Latest.Salvage is null ? _signatures.Verifier : MessageVerifier.Create(chain.Latest, chain.End, clients: new ClientKeys()));
         foreach (var connection in _connections.Keys)
             connection.TellEpoch(chain.Latest.Epoch);
     }
@@ -264,7 +264,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         var (chain, of) = (cluster.Genesis.ChainId, batch[0].Client);
         if (RepliesLikeGateway || batch[0].MarkedBatch is not null)
         {
-            new ResultSender(chain, Chain.Latest.Limits.Format, _signatures!.Signer, Chain.Latest.Epoch, null).Send([.. batch], [client]);
+            new ResultSender(new(chain, Chain.Latest.Limits.HistoryId), Chain.Latest.Limits.Format, _signatures!.Signer, Chain.Latest.Epoch, null).Send([.. batch], [client]);
             return;
         }
 

@@ -162,7 +162,7 @@ public sealed class EpochSubmissionTests
     {
         var last = Block.GenesisCertificate(Current.ChainId);
         var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true)), 0, 1, 2);
-        var restored = Report() with { Version = "0.4.0" };
+        var restored = Report() with { Version = "0.5.0" };
         var intact = restored with { HighestCertified = last with { Statement = last.Statement with { View = new View(9) } } };
 
         _replicas.Status = new ChainStatus(Current, [restored, restored, intact, intact]);

@@ -99,7 +99,7 @@ public sealed class EpochListenerTests
         var proof = HandoverCodec.Encode((await cluster.NextAsync(chain, [0, 1, 2, 4])).Since(Epoch.Genesis).Single());
         await using var links = new LinkPool(new ClientOptions { Genesis = cluster.Genesis }, guide: null, new ClientId(1), handler: null!);
 
-        var follower = new EpochTracker(chain, links, TimeProvider.System);
+        var follower = new EpochTracker(new WitnessedEpochs(new ClientOptions { Genesis = cluster.Genesis }), links, TimeProvider.System);
         follower.NoteConnected();
         Gen.Select(Gen.Int[0, proof.Length - 1], Gen.Byte[1, 255], Gen.Int[0, 20]).Sample((place, change, cut) =>
         {

@@ -270,8 +270,12 @@ public sealed class ArchiveSafetyTests : IDisposable
         }
     }
 
-    private static IEnumerable<BlockId> Read(params string[] archives) =>
-        new ArchiveReader(archives, Chain.Genesis, new Height(1)).ReadAll().Select(record => record.Block?.Id).OfType<BlockId>();
+    private static IEnumerable<BlockId> Read(params string[] archives)
+    {
+        var reader = new ArchiveReader(archives, Chain.Genesis, new Height(1));
+        reader.OrderBy(Chain.First.History);
+        return reader.ReadAll().Select(record => record.Block?.Id).OfType<BlockId>();
+    }
 
     private static void AssertAllBlocksIn(params string[] archives) =>
         Assert.Equal(Chain.Lost.Select(block => block.Id), Read(archives).ToList());

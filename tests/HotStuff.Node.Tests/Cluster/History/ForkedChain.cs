@@ -10,9 +10,10 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>A chain that reached height 12 in epoch 0, and was restored from height 4. The test holds all keys.</summary>
 internal sealed class ForkedChain
 {
-    public ForkedChain()
+    public ForkedChain(ClientAuthorities? authorities = null)
     {
-        (Genesis, var keys) = KeyGenerator.Create("forked", 4);
+        var options = ChainOptions.Default with { Limits = ChainOptions.Default.Limits with { Authorities = authorities } };
+        (Genesis, var keys) = KeyGenerator.Create("forked", 4, options: options);
         Signers = [.. keys.Select(key => key.CreateSigner())];
         First = EpochChain.Of(Genesis);
         while (Lost.Count < 12)

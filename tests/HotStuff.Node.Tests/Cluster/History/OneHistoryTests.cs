@@ -49,16 +49,17 @@ public sealed class OneHistoryTests : IDisposable
     [InlineData(true)]
     public void A_new_replica_stops_at_a_second_history_unless_its_genesis_file_decides(bool isTrusted)
     {
-        var known = new KnownEpochs(Chain.Trusting(isTrusted ? Chain.Restored : Chain.First), []);
+        var real = Chain.End(Chain.Lost[..4], NextEpoch.Draft(Chain.First.Latest)).Epochs;
+        var known = new KnownEpochs(Chain.Trusting(isTrusted ? real : Chain.First), []);
         var factory = new EpochFactory(NodeSettings.From(NodeConfiguration.Reference), _store, known, _ => Chain.Signers[0], null, 1, HostRuntime.Default);
         List<string> warnings = [];
         var epochs = new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, () => { })
         {
             Warn = warnings.Add,
         };
-        epochs.OnEnd(new EpochEnd(new ReplicaId(1), Chain.Restored.HandoverOf(Epoch.Genesis)!), PeersSnapshot.Empty);
+        epochs.OnEnd(new EpochEnd(new ReplicaId(1), real.HandoverOf(Epoch.Genesis)!), null, PeersSnapshot.Empty);
 
-        var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), PeersSnapshot.Empty));
+        var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), null, PeersSnapshot.Empty));
 
         Assert.Equal(isTrusted, stop is null);
         Assert.StartsWith("there are two conflicting histories", stop?.Message ?? Assert.Single(warnings), StringComparison.Ordinal);
@@ -191,6 +192,21 @@ public sealed class OneHistoryTests : IDisposable
         var problem = Assert.Throws<StoreException>(() => Audit(Chain.First, Archive("one", blocks, epochs), Archive("other", Chain.Kept, Chain.Restored)));
 
         Assert.StartsWith("there are two conflicting histories", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_archive_that_holds_a_lost_epoch_continues_in_a_branch_and_still_serves_audits_and_restores()
+    {
+        var (blocks, lost) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
+        var stopped = Archive("stopped", blocks, lost);
+        Archive("continued", blocks, lost);
+
+        var continued = Archive("continued", Chain.Kept, Chain.Restored);
+
+        Assert.Contains("blocks 1 to 6 are committed", Audit(Chain.First, Archive("new", Chain.Kept, Chain.Restored), continued), StringComparison.Ordinal);
+        Assert.Contains("blocks 1 to 6 are committed", Audit(Chain.Restored, stopped, continued), StringComparison.Ordinal);
+        using var copy = ChainCopy.Open(continued, Chain.Genesis, WorkProgress.None);
+        Assert.Equal(Chain.Kept[^1].Id, new RestorePlan(Chain.Genesis, [copy], new(), WorkProgress.None).History.Last.Id);
     }
 
     [Theory]

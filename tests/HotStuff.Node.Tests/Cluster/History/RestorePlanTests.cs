@@ -208,12 +208,26 @@ public sealed class RestorePlanTests : IDisposable
     }
 
     [Fact]
-    public void A_lost_chain_cannot_continue_below_the_start_of_its_last_epoch()
+    public void A_restore_to_before_an_epoch_says_what_it_gives_up_and_needs_a_genesis_file_without_that_epoch()
     {
-        var archive = Archive("archive", Chain.Kept, Chain.Restored);
+        var plan = Plan(new() { ToHeight = new(3) }, Chain.First, Archive("archive", Chain.Kept, Chain.Restored));
 
-        Assert.Null(Plan(new() { ToHeight = new(6) }, Chain.First, archive).WhyNotLastEpoch);
-        Assert.Contains("a second end", Plan(new() { ToHeight = new(5) }, Chain.First, archive).WhyNotLastEpoch, StringComparison.Ordinal);
+        AssertReports("gives up all epochs after epoch 0", plan);
+        Assert.Null(RestoreChecks.WhyNotWith(Chain.Genesis, plan.History));
+        Assert.Contains("original genesis file", RestoreChecks.WhyNotWith(Chain.Trusting(Chain.Restored), plan.History), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_drill_fails_for_copies_whose_keys_the_chain_has_replaced_or_whose_history_it_has_left()
+    {
+        var (old, (blocks, other)) = (Plan(BackupOf("old", Blocks)), Chain.End(Blocks, Chain.First.Renewing(1)));
+
+        Assert.Null(WhyNot(old, other));
+        Assert.Contains("only 2 are still in use", WhyNot(old, Chain.End(Blocks, Chain.First.Renewing(2)).Epochs), StringComparison.Ordinal);
+        Assert.Contains("another history", WhyNot(Plan(Archive("lost", blocks, other)), Chain.Restored), StringComparison.Ordinal);
+
+        static string? WhyNot(RestorePlan plan, EpochChain running) =>
+            DrillPlan.WhyNoSalvage(plan, Chain.Genesis, new(running.Latest, []) { Epochs = running }, DateTimeOffset.UnixEpoch);
     }
 
     [Fact]

@@ -18,6 +18,7 @@ public sealed class DisasterRecoveryTests
             await IncrementAsync(times: 8);
             (await cluster.RunAsync("backup", backup)).Succeeded();
             Assert.Contains("already exists", (await cluster.RunAsync("backup", backup)).FailedWith(1), StringComparison.Ordinal);
+            Assert.Contains("A restore would succeed up to height", (await cluster.RunAsync("drill", backup, "--machine", "kv")).Succeeded(), StringComparison.Ordinal);
             await IncrementAsync(times: 4);
             string[] beforeAccident = ["--to-time", TimeProvider.System.GetUtcNow().ToString("O")];
             await IncrementAsync(times: 4);
@@ -41,9 +42,6 @@ public sealed class DisasterRecoveryTests
             var audit = await Tool.RunAsync("audit", cluster.File("archive"), "--genesis", cluster.File("genesis.json"), "--key-value");
             Assert.Contains("are committed: 13 commands", audit.Succeeded(), StringComparison.Ordinal);
             Assert.Contains("with a salvage or restore", audit.Output, StringComparison.Ordinal);
-            // The replica has signed in epoch 1 by now, and would sign there again.
-            var again = await cluster.RunAsync("restore", backup, "--data", cluster.File("again"), "--lost-chain");
-            Assert.Contains("describes a later epoch", again.FailedWith(1), StringComparison.Ordinal);
         }
         finally
         {

@@ -34,6 +34,11 @@ internal sealed class CopyOptions
 
     public bool EndsEarlier(ParseResult arguments) => arguments.IsGiven(_toHeight) || arguments.IsGiven(_toTime);
 
+    /// <summary>The arguments with which <c>epoch salvage</c> reads the same copies.</summary>
+    public IEnumerable<string> RepeatForSalvage(ParseResult arguments, string[] sources) =>
+        sources.SelectMany(source => (string[])["--backup", source]).Concat(Own.Concat(_key.All).Where(arguments.IsGiven)
+            .SelectMany(option => arguments.GetResult(option)!.Tokens.SelectMany(value => (string[])[option.Name, value.Value])));
+
     public async Task<RestorePlan> PlanAsync(ParseResult arguments, string[] sources, OpenCopies copies, ClusterDirectory? local)
     {
         var nodes = (arguments.GetValue(_from) ?? []).Select(ParseNode).Distinct().ToList();

@@ -70,6 +70,8 @@ internal sealed class RestoreCommand : FileCommand
             saved.Complete();
             await files.DeliverAsync();
             files.Report($"{save}: {BackupText.Describe(plan.History)}");
+            if (!plan.Carried.IsEmpty)
+                files.Report("warning: this backup lacks the later changes of keys, so draft the salvage from the copies themselves");
         }
 
         if (target is null)
@@ -79,11 +81,13 @@ internal sealed class RestoreCommand : FileCommand
         new Restoration(plan.History) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
             .Into(target, options.Genesis);
         if (isLost)
-            RememberedEpochs.KeepOnly(remembering.Genesis, plan.Epochs);
+            RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
+        // Only the copies show the changes of keys that the salvage must repeat.
+        var sources = plan.Carried.IsEmpty ? [] : _copies.RepeatForSalvage(arguments, arguments.GetValue(_sources) ?? []);
         files.Report(isLost
             ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run:\n  "
-                + Shell.Line(["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments)])
+                + Shell.Line(["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments), .. sources])
             : "Start the replica. It fetches the later blocks from the others.");
         return ExitCode.Ok;
     }
@@ -101,7 +105,7 @@ internal sealed class RestoreCommand : FileCommand
         ParseResult arguments, ClientOptions options, RestorePlan plan, CancellationToken cancellation)
     {
         var consequences = new RestoreReport(plan).Consequences();
-        var obstacle = plan.WhyNotLastEpoch ?? WhyLaterEpoch(arguments, options, plan.Epochs.Latest);
+        var obstacle = RestoreChecks.WhyNotWith(options.Genesis, plan.History);
         if (arguments.GetValue(_lostChain)
             && (obstacle ?? RestoreChecks.WhyNotLost(plan.History, await AskAsync(options, plan, cancellation))) is { } whyNot)
         {
@@ -109,27 +113,5 @@ internal sealed class RestoreCommand : FileCommand
         }
 
         return obstacle is null ? [.. consequences] : [$"warning: {obstacle}"];
-    }
-
-    /// <summary>Epoch files are the only trace of a later epoch that the loss of all data directories leaves.</summary>
-    private string? WhyLaterEpoch(ParseResult arguments, ClientOptions options, EpochConfiguration epoch)
-    {
-        var files = Directory.EnumerateFiles(Path.GetDirectoryName(_current.GenesisFile(arguments))!, "*.json");
-        return files.Order(StringComparer.Ordinal).Prepend(options.EpochFile).OfType<string>().FirstOrDefault(IsLater) is { } later
-            ? $"the copies end in epoch {epoch.Epoch.Number}, but {later} describes a later epoch. If that epoch began, the replicas would "
-                + "contradict their signatures: add a newer copy. If it never began, move the file away"
-            : null;
-
-        bool IsLater(string file)
-        {
-            try
-            {
-                return NextEpoch.Load(file).Configuration is var next && next.ChainId == epoch.ChainId && next.Epoch > epoch.Epoch;
-            }
-            catch (ConfigurationProblemException)
-            {
-                return false;
-            }
-        }
     }
 }

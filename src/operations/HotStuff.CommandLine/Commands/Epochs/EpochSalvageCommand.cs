@@ -15,6 +15,7 @@ internal sealed class EpochSalvageCommand : FileCommand
     private readonly MoveOption _moves = new();
     private readonly Option<string?> _out = DraftFile.Option();
     private readonly CopyOptions _copies = new();
+    private readonly SalvageKeyOptions _keys = new();
     private readonly Option<string[]> _backup = NewOption.RepeatableText(
         "--backup", "Continues from a source of hotstuff restore --lost-chain, whatever the replicas report; can be repeated", "SOURCE");
 
@@ -32,14 +33,14 @@ internal sealed class EpochSalvageCommand : FileCommand
     {
         _current.AddTo(this);
         _copies.AddTo(this);
-        Add(_out, _backup, _ignore, _moves.Option);
+        Add([_out, _backup, _ignore, _moves.Option, .. _keys.All]);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var proven = await CertificateOfCopiesAsync(arguments, files, cancellationToken);
+        var (proven, carried) = await ReadCopiesAsync(arguments, files, cancellationToken);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var current = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
@@ -76,10 +77,6 @@ internal sealed class EpochSalvageCommand : FileCommand
 
         var view = SalvageChoice.ViewFor(status, TimeProvider.System.GetUtcNow());
         var isExact = proven is not null || restored is not null;
-        var moves = status.Unlisted(_current.Read(arguments).Genesis.Moves).Then(_moves.Read(arguments));
-        var next = moves.ListIn(NextEpoch.Draft(current, salvage: SalvageChoice.Decide(view, from, isExact)), current);
-        next.Save(file);
-
         foreach (var replica in replicas)
             Console.Out.WriteLine(Describe(replica, view));
         if (holders is not null)
@@ -89,9 +86,22 @@ internal sealed class EpochSalvageCommand : FileCommand
                 + $"then draft again with {string.Join(' ', holders.Select(holder => $"--ignore {holder.Index}"))}");
         }
 
-        Terminal.Lines(moves.Replicas.Select(moved => $"{moved} will be {next.Configuration.FindNode(moved)!.Address.Describe()}"));
+        var next = Save(arguments, file, status, SalvageChoice.Decide(view, from, isExact), carried ?? new(current, current, []));
         PrintDraft(file, next, from, isExact);
         return ExitCode.Ok;
+    }
+
+    private NextEpoch Save(ParseResult arguments, string file, ChainStatus status, Salvage salvage, CarriedKeys carried)
+    {
+        var genesis = _current.Read(arguments).Genesis;
+        var moves = status.Unlisted(genesis.Moves).Then(_moves.Read(arguments));
+        var members = _keys.MembersAfter(arguments, status.Configuration);
+        var draft = carried.Draft(salvage, members, _keys.Owners(arguments, genesis), _keys.Revocations(arguments));
+        var next = moves.ListIn(draft, status.Configuration);
+        // The first line names the file, which PrintDraft does too.
+        Terminal.Lines(members.Save(file, next).Skip(1));
+        Terminal.Lines(moves.Replicas.Select(moved => $"{moved} will be {next.Configuration.FindNode(moved)!.Address.Describe()}"));
+        return next;
     }
 
     private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact)
@@ -118,17 +128,17 @@ internal sealed class EpochSalvageCommand : FileCommand
         ? proven
         : throw new ProblemException($"the copies end in epoch {proven.Statement.Epoch.Number}, but the chain is in {current.Number}");
 
-    /// <summary>Null if no copy is named.</summary>
-    private async Task<QuorumCertificate?> CertificateOfCopiesAsync(ParseResult arguments, CommandFiles files, CancellationToken cancel)
+    /// <summary>The last block of the copies, and what the salvage repeats; both null if no copy is named.</summary>
+    private async Task<(QuorumCertificate?, CarriedKeys?)> ReadCopiesAsync(ParseResult arguments, CommandFiles files, CancellationToken stop)
     {
         if (!arguments.IsGiven(_backup) && !_copies.IsGiven(arguments))
-            return null;
-        using var copies = new OpenCopies(_current.Read(arguments), files, cancel);
+            return default;
+        using var copies = new OpenCopies(_current.Read(arguments), files, stop);
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], copies, _current.LocalCluster(arguments));
-        if (plan.WhyNotLastEpoch is { } whyNot)
+        if (RestoreChecks.WhyNotWith(_current.Read(arguments).Genesis, plan.History) is { } whyNot)
             throw new ProblemException(whyNot);
         var report = new RestoreReport(plan);
         copies.Report([.. report.Findings(), .. await copies.FindNewerObserversAsync(plan), .. report.Consequences()]);
-        return plan.History.Certificate;
+        return (plan.History.Certificate, plan.Carried);
     }
 }

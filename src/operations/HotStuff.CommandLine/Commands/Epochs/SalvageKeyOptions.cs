@@ -1,0 +1,32 @@
+using System.CommandLine;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Offline;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>The options with which a salvage shuts out stolen keys before the chain runs its first command.</summary>
+internal sealed class SalvageKeyOptions
+{
+    private readonly OwnerOptions _owners = new();
+    private readonly HsmOption _hsm = new("the keys of --rotate");
+    private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "The replicas or observers to remove, by number", "I,J");
+    private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "The replicas that get new keys, by number", "I,J");
+    private readonly Option<string[]> _revoke = NewOption.RepeatableText(
+        "--revoke", "Revokes a client's public key for all authorities, or the key of a grant file for its own; can be repeated", "KEY");
+
+    public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _hsm.Option];
+
+    public DraftedMembers MembersAfter(ParseResult arguments, EpochConfiguration current) =>
+        new MemberChanges { Removed = arguments.GetValue(_remove), Rotated = arguments.GetValue(_rotate), Token = _hsm.Read(arguments) }
+            .Make(current);
+
+    public OwnerChanges Owners(ParseResult arguments, Genesis genesis) => _owners.Read(arguments) with { Founders = genesis.Founders };
+
+    public List<Revocation> Revocations(ParseResult arguments) => [.. (arguments.GetValue(_revoke) ?? []).Select(Read)];
+
+    private Revocation Read(string given) => File.Exists(given) && GrantFile.Load(given) is var grant
+        ? new Revocation(Convert.ToHexStringLower(grant.ClientKey.Span), grant.AuthorityKey)
+        : new Revocation(Convert.ToHexStringLower(PublicKeys.Read(_revoke.Name, given)), Authority: null);
+}

@@ -1,0 +1,26 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Offline;
+
+/// <summary>
+/// The unverified handovers that the keeper of one copy has followed. An archive also holds the epochs that a restore gave up, before the
+/// salvage that replaces them.
+/// </summary>
+internal sealed class FollowedEpochs
+{
+    private readonly SortedList<Epoch, Handover> _ends = [];
+
+    public IEnumerable<Handover> Handovers => _ends.Values;
+
+    public bool TryAdd(Handover handover)
+    {
+        var ended = handover.End.Epoch;
+        if (EpochChange.SalvageOf(handover.Change) is not null && _ends.GetValueOrDefault(ended)?.End.Statement != handover.End.Statement)
+        {
+            while (_ends.Count > 0 && _ends.Keys[^1] >= ended)
+                _ends.RemoveAt(_ends.Count - 1);
+        }
+
+        return _ends.TryAdd(ended, handover);
+    }
+}

@@ -1,0 +1,59 @@
+using HotStuff.Client.Tests.Support;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client.Tests;
+
+/// <summary>Some replicas are in a history that was lost or only rehearsed.</summary>
+public sealed class RestoredChainTests : IAsyncLifetime
+{
+    private static readonly byte[] Command = "put a 1"u8.ToArray();
+
+    private FakeCluster _cluster = null!;
+    private EpochChain _ordinary = null!;
+    private EpochChain _restored = null!;
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await FakeCluster.StartAsync(isSigned: true);
+        var first = EpochChain.Of(_cluster.Genesis);
+        var salvage = SalvageChoice.Decide(Salvage.FirstView, Block.GenesisCertificate(first.Latest.ChainId), isRestore: true);
+        _ordinary = FakeCluster.Prove(first, NextEpoch.Draft(first.Latest), new Height(9), _cluster.SignerOf);
+        _restored = FakeCluster.Prove(first, NextEpoch.Draft(first.Latest, salvage: salvage), new Height(1), _cluster.SignerOf);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_does_not_follow_one_replica_into_a_rehearsed_or_lost_history(bool isLost)
+    {
+        _cluster[3].Enter(isLost ? _ordinary : _restored);
+        if (isLost)
+            _cluster.Replicas[..3].ForEach(replica => replica.Enter(_restored));
+
+        var status = await HotStuffClient.AskStatusAsync(new ClientOptions { Genesis = _cluster.Genesis }, includeDigest: false, Eventually.Deadline);
+        await using var client = await _cluster.ConnectAsync();
+
+        Assert.Equal(isLost ? _restored.End!.Statement : null, status.Epochs!.End?.Statement);
+        Assert.Null(status.Replicas[3]);
+        Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task A_client_in_a_lost_epoch_follows_the_quorum_into_the_restored_history_where_its_old_receipts_do_not_verify()
+    {
+        var told = new TaskCompletionSource<Epoch>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _cluster.Replicas.ForEach(replica => replica.Enter(_ordinary));
+        await using var client = await _cluster.ConnectToAllAsync(options => options with { HistoryChanged = told.SetResult });
+        var lost = (await client.SubmitWithReceiptAsync(Command).Soon()).Receipt;
+
+        _cluster.Replicas[..3].ForEach(replica => replica.Enter(_restored));
+
+        Assert.Equal(new Epoch(1), await told.Task.Soon());
+        var current = (await client.SubmitWithReceiptAsync(Command).Soon()).Receipt;
+        Assert.NotNull(current.Verify(_cluster.Genesis, out _));
+        Assert.Null(new Receipt(lost.Content with { Handovers = current.Content.Handovers }).Verify(_cluster.Genesis, out _));
+    }
+}

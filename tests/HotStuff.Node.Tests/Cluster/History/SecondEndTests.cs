@@ -1,0 +1,82 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>The owners have signed several ends of epoch 0: an ordinary one, a restore, and a later restore from the same block.</summary>
+public sealed class SecondEndTests : IDisposable
+{
+    private static readonly ForkedChain Chain = new();
+    private static readonly EpochChain Ordinary = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest)).Epochs;
+    private static readonly EpochChain Again = Chain.End(
+        Chain.Lost[..4], NextEpoch.Draft(Chain.First.Latest, salvage: Chain.Restored.Latest.Salvage! with { View = Salvage.FirstView.Next })).Epochs;
+
+    private readonly MemoryStore _store = new(Chain.Genesis.ChainId);
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public void A_signature_a_session_and_a_draft_of_epoch_1_are_valid_only_in_their_own_history()
+    {
+        EpochChain[] histories = [Ordinary, Chain.Restored, Again];
+        var statement = new VoteStatement(new Epoch(1), new View(1), default, Phase.Generic);
+        foreach (var (own, other) in histories.SelectMany(_ => histories, (own, other) => (own.Latest, other)))
+        {
+            var vote = new Vote(statement, new SignatureShare(default, Chain.Signers[0].SignShare(own.Committee.Scope.Vote(statement))));
+            using var session = ClientSigner.CreateIn(own, Height.Genesis);
+
+            Assert.Equal(own == other.Latest, other.History.Latest.Verify(new Unverified<Vote>(vote)).Value is not null);
+            Assert.Equal(own == other.Latest, session.Client.MarkFor(own.ChainId, session.PublicKey.Span) == other.Latest.Limits.SessionMark);
+            Assert.Equal(own == other.Latest, NextEpoch.Draft(own).MayFollow(other.Latest));
+        }
+    }
+
+    [Fact]
+    public void A_drafter_cannot_give_a_restore_the_id_of_another_history() => Assert.All(
+        [Ordinary, Chain.Restored],
+        other => Assert.Throws<ConfigurationProblemException>(() =>
+            NextEpoch.After(Chain.First.Latest, Again.Latest.Terms with { Limits = Again.Latest.Limits with { HistoryId = other.Latest.Limits.HistoryId } })));
+
+    [Fact]
+    public void A_replica_follows_the_end_of_a_restore_only_when_two_validators_send_it_on_their_own_connections()
+    {
+        var epochs = Start(Chain.First);
+
+        Assert.Equal([false, false, false, false], Send(epochs, Chain.Restored, 1, 1, null, 7));
+        Assert.Empty(_store.Handovers);
+        Assert.Equal([true], Send(epochs, Chain.Restored, 2));
+    }
+
+    [Fact]
+    public void A_restored_replica_follows_an_ordinary_end_only_when_a_quorum_has()
+    {
+        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[3])) with { Floor = Salvage.FirstView });
+
+        Assert.Equal([false, false, true], Send(Start(Chain.First), Ordinary, 1, 2, 3));
+    }
+
+    [Fact]
+    public void A_replica_in_a_lost_epoch_stops_when_two_validators_show_a_later_restore()
+    {
+        var epochs = Start(Chain.Restored);
+
+        Assert.DoesNotContain(true, Send(epochs, Ordinary, 1, 2, 3).Concat(Send(epochs, Again, 1)));
+        Assert.Throws<AbandonedStateException>(() => Send(epochs, Again, 2));
+        Assert.DoesNotContain(true, Send(Start(Again), Chain.Restored, 1, 2, 3));
+    }
+
+    // Each message names another sender.
+    private static bool[] Send(ReplicaEpochs epochs, EpochChain history, params int?[] connections) =>
+    [
+        .. connections.Select((peer, named) => epochs.OnEnd(
+            new EpochEnd(new ReplicaId(named), history.HandoverOf(Epoch.Genesis)!), peer is { } index ? new ReplicaId(index) : null, PeersSnapshot.Empty)),
+    ];
+
+    private ReplicaEpochs Start(EpochChain stored)
+    {
+        var known = new KnownEpochs(Chain.Genesis, stored.Since(Epoch.Genesis));
+        var factory = new EpochFactory(NodeSettings.From(NodeConfiguration.Reference), _store, known, _ => Chain.Signers[0], null, 1, HostRuntime.Default);
+        return new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, () => { });
+    }
+}
