@@ -45,6 +45,8 @@ lose_validators() {
   pay alpha "${members[1]}"
   least_height=$(jq .receipt.height <<< "$said")
   eventually 'an archive has that payment' is_archived
+  drill
+  $keeps_observers || begin_lost_epoch
   wait_for_payments
   if $keeps_observers; then
     pay alpha "${members[1]}"
@@ -57,11 +59,26 @@ lose_validators() {
   restores=$((restores + 1))
 }
 
+drill() {
+  succeeds alpha hotstuff drill "$work/vault/last.backup" "${archives[@]}" --genesis genesis.json --program "$work/opt/$ledger/Settlement"
+  (($(found_in_said 'would succeed up to height ([0-9]+)') >= least_height)) || fail "the drill gives up height $least_height: $said"
+}
+
+# No copy has this epoch, so the salvage uses its number again. The hostile member keeps its disk.
+begin_lost_epoch() {
+  step 'an epoch begins that no copy has'
+  draft alpha --sessions $((9000 + epoch))
+  approve "${members[@]}"
+  succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120
+  eventually "$hostile is in that epoch" status_shows "any(.id == ${replica[$hostile]} and .epoch > $epoch)"
+  rm "$work"/*/"$draft_file"
+}
+
 # An archive is about a second behind.
 is_archived() {
   copy_archives "${observers[@]}" "${members[@]}"
   tries alpha hotstuff restore "$work/vault/last.backup" "${archives[@]}" --genesis genesis.json --dry-run &&
-    [[ $said == *"Continue only if epoch $epoch is"* ]] && (($(kept_height) >= least_height))
+    [[ $said == *": epoch $epoch, view "* ]] && (($(kept_height) >= least_height))
 }
 
 kept_height() { found_in_said 'All commands up to height ([0-9]+)'; }
