@@ -1,5 +1,5 @@
 // An epoch has one successor, and the chains of all replicas are one chain across epochs. A replica that installs a
-// checkpoint stays on that chain, also after a salvage and if keys are retired.
+// checkpoint stays on that chain, also if keys are retired, and after a restore whose owners sign a second end of an epoch.
 include "Steps.dfy"
 
 module Epochs {
@@ -67,8 +67,8 @@ module Epochs {
   // ---------- the whole chain ------------------------------------------------------------------------------------------------------
 
   // Each epoch has its own committee, of which at most f members are Byzantine until the epoch's end is certified. An epoch starts from the
-  // change that closed the previous epoch.
-  datatype Epoch = Epoch(c: Setting, s: State, closing: Block)
+  // change that closed the previous epoch. Its signatures name its number and its history.
+  datatype Epoch = Epoch(c: Setting, s: State, closing: Block, history: nat)
 
   ghost predicate Chain(epochs: seq<Epoch>) {
     forall i | 0 <= i < |epochs| ::
@@ -97,33 +97,64 @@ module Epochs {
 
   // ---------- salvages and retired keys --------------------------------------------------------------------------------------------
 
-  // `abandoned` has the blocks, by epoch, that replicas committed before a salvage replaced their run. Their certificates still verify.
+  datatype Abandoned = Abandoned(epoch: nat, history: nat, block: Block)
+
+  // `abandoned` has the blocks that replicas committed in runs which a salvage has replaced.
   // A quorum of the keys of a `retired` epoch signs anything. `stateAfter` is the deterministic state machine.
-  datatype History = History(epochs: seq<Epoch>, abandoned: iset<(nat, Block)>, retired: set<nat>, stateAfter: (nat, Block) -> nat) {
+  datatype History = History(epochs: seq<Epoch>, abandoned: iset<Abandoned>, retired: set<nat>, stateAfter: (nat, Block) -> nat) {
     ghost predicate HasEnded(i: nat) { i < |epochs| - 1 }
     ghost predicate Ok() {
-      |epochs| > 0 && Chain(epochs) && (forall lost | lost in abandoned :: HasEnded(lost.0)) && (forall i | i in retired :: HasEnded(i))
+      |epochs| > 0 && Chain(epochs) && (forall i | i in retired :: HasEnded(i))
+      && forall lost | lost in abandoned :: lost.history != epochs[|epochs| - 1].history
+    }
+    ghost predicate IsNew(history: nat) {
+      (forall i | 0 <= i < |epochs| :: epochs[i].history != history) && forall lost | lost in abandoned :: lost.history != history
     }
     ghost predicate Includes(i: nat, block: Block) { if HasEnded(i) then Extends(epochs[i].closing, block) else Executed(epochs, i, block) }
   }
 
-  // A salvage replaces the run of the latest epoch with any other run that reaches an end. The runs need not share a block.
-  ghost function Salvage(h: History, resumed: Epoch, next: Epoch): History
-    requires h.Ok()
+  // A salvage replaces the run of epoch k with any other run that reaches an end, and gives up all later epochs. The runs need not share a
+  // block. If epoch k had ended already, its owners have now signed two ends, and the later epoch numbers are used again.
+  ghost function Salvage(h: History, k: nat, resumed: Epoch, next: Epoch): History
+    requires k < |h.epochs|
   {
-    var last: nat := |h.epochs| - 1;
-    h.(epochs := h.epochs[..last] + [resumed, next],
-       abandoned := h.abandoned + iset lost: (nat, Block) | lost.0 == last && Executed(h.epochs, last, lost.1))
+    h.(epochs := h.epochs[..k] + [resumed.(history := h.epochs[k].history), next],
+       retired := (set i | i in h.retired && i <= k),
+       abandoned := h.abandoned + iset lost: Abandoned |
+         k <= lost.epoch && Executed(h.epochs, lost.epoch, lost.block) && lost.history == h.epochs[lost.epoch].history)
   }
 
-  lemma SalvageKeepsEarlierEpochs(h: History, resumed: Epoch, next: Epoch)
-    requires h.Ok() && Inv(resumed.c, resumed.s) && IsEnd(resumed.c, resumed.s, resumed.closing) && Inv(next.c, next.s)
-    ensures Salvage(h, resumed, next).Ok()
-    ensures forall i: nat, block | h.HasEnded(i) && h.Includes(i, block) :: Salvage(h, resumed, next).Includes(i, block)
+  lemma SalvageKeepsEarlierEpochs(h: History, k: nat, resumed: Epoch, next: Epoch)
+    requires h.Ok() && k < |h.epochs| && h.IsNew(next.history)
+    requires Inv(resumed.c, resumed.s) && IsEnd(resumed.c, resumed.s, resumed.closing) && Inv(next.c, next.s)
+    ensures Salvage(h, k, resumed, next).Ok()
+    ensures forall i: nat, block | i < k && h.Includes(i, block) :: Salvage(h, k, resumed, next).Includes(i, block)
   {
     hide Inv, IsEnd;
-    var after := Salvage(h, resumed, next).epochs;
-    assert forall i | 0 <= i < |h.epochs| - 1 :: after[i] == h.epochs[i];
+    var after := Salvage(h, k, resumed, next).epochs;
+    assert forall i | 0 <= i < k :: after[i] == h.epochs[i];
+  }
+
+  // So the signatures of a lost epoch stay invalid when the restored chain reaches its number.
+  lemma ChangeKeepsTheHistory(h: History, next: Epoch)
+    requires h.Ok() && Inv(next.c, next.s)
+    requires var last := h.epochs[|h.epochs| - 1]; IsEnd(last.c, last.s, last.closing) && next.history == last.history
+    ensures h.(epochs := h.epochs + [next]).Ok()
+  {
+    hide Inv, IsEnd;
+  }
+
+  // The rule of EndWitnesses. `sent` has the end that each replica claims, out of any number that the owners have signed. A replica that
+  // runs on a lost or rehearsed disk counts as Byzantine.
+  lemma WitnessesShowTheTrueEnd(e: Epoch, sent: map<Replica, Block>, witnesses: set<Replica>, offered: Block)
+    requires e.c.committee.Ok() && forall r | r in sent && e.c.committee.IsHonest(r) :: sent[r] == e.closing
+    requires Below(witnesses, e.c.committee.size) && |witnesses| > e.c.committee.MaxFaulty()
+    requires forall r | r in witnesses :: r in sent && sent[r] == offered
+    ensures offered == e.closing
+  {
+    if witnesses <= e.c.committee.byzantine { SubsetSize(witnesses, e.c.committee.byzantine); }
+    var r :| r in witnesses && r !in e.c.committee.byzantine;
+    assert e.c.committee.IsHonest(r);
   }
 
   lemma RetiringKeysKeepsTheHistory(h: History, i: nat)
@@ -139,7 +170,9 @@ module Epochs {
 
   // The checkpoints for which a valid certificate can exist.
   ghost predicate IsSigned(h: History, p: Checkpoint) {
-    p.epoch in h.retired || (HasTrueState(h, p) && (Executed(h.epochs, p.epoch, p.block) || (p.epoch, p.block) in h.abandoned))
+    p.epoch in h.retired
+    || (p.epoch < |h.epochs| && HasTrueState(h, p)
+        && (Executed(h.epochs, p.epoch, p.block) || Abandoned(p.epoch, h.epochs[p.epoch].history, p.block) in h.abandoned))
   }
 
   // An honest witness has computed the snapshot, although possibly in an abandoned run.
@@ -168,11 +201,22 @@ module Epochs {
   }
 
   // Each block that a salvage abandons has a valid checkpoint certificate that is not in the history.
-  lemma SignaturesAreNotEnough(h: History, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
-    requires h.Ok() && Executed(h.epochs, |h.epochs| - 1, lost) && !Extends(resumed.closing, lost)
-    ensures IsSigned(Salvage(h, resumed, next), p) && !Salvage(h, resumed, next).Includes(p.epoch, p.block)
+  lemma SignaturesAreNotEnough(h: History, k: nat, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
+    requires h.Ok() && Executed(h.epochs, k, lost) && !Extends(resumed.closing, lost)
+    ensures IsSigned(Salvage(h, k, resumed, next), p) && !Salvage(h, k, resumed, next).Includes(p.epoch, p.block)
   {
     hide Inv, IsEnd;
-    p := Checkpoint(|h.epochs| - 1, lost, h.stateAfter(|h.epochs| - 1, lost));
+    p := Checkpoint(k, lost, h.stateAfter(k, lost));
+    assert Abandoned(k, h.epochs[k].history, lost) in Salvage(h, k, resumed, next).abandoned;
+  }
+
+  // Without a new history, a replica that is restored to before an epoch change installs a checkpoint of the lost epoch.
+  lemma EpochNumbersAreNotEnough(h: History, k: nat, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
+    requires h.Ok() && Executed(h.epochs, k + 1, lost) && next.history == h.epochs[k + 1].history && forall r :: !Committed(next, r, lost)
+    ensures MayInstall(Salvage(h, k, resumed, next), p, next.c.committee, {}) && !Salvage(h, k, resumed, next).Includes(p.epoch, p.block)
+  {
+    hide Inv, IsEnd;
+    p := Checkpoint(k + 1, lost, h.stateAfter(k + 1, lost));
+    assert Abandoned(k + 1, next.history, lost) in Salvage(h, k, resumed, next).abandoned;
   }
 }
