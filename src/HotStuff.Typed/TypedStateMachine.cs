@@ -149,6 +149,8 @@ public abstract partial class TypedStateMachine
 
     bool IStoredMachine.IsRead(ReadOnlySpan<byte> command) => command is [(byte)RequestKind.Query, ..];
 
+    bool IStoredMachine.IsTick(ReadOnlySpan<byte> command) => command is [(byte)RequestKind.Tick];
+
     void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
     {
     }

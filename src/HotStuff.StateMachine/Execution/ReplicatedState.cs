@@ -182,8 +182,14 @@ public sealed partial class ReplicatedState
         if (!_clients.HasRun(batch.Client, batch.FirstSequence) || OwnerOf(batch.Client) is not { } owner || block.Time is not { } time)
             return null;
         var bytes = batch.Encoded.Length + (HistoryLedger.BlockOverhead / block.Segments.Count);
-        _clients.HistoryLedger = HistoryLedger?.Charge(owner, bytes, time);
+        _clients.HistoryLedger = HistoryLedger?.Charge(owner, IsTick(batch) && HistoryLedger.HasFreeTick(owner, time) ? 0 : bytes, time);
         return owner;
+    }
+
+    private bool IsTick(CommandSegment batch)
+    {
+        var commands = batch.GetEnumerator();
+        return batch.Count == 1 && commands.MoveNext() && Stored?.IsTick(commands.Current.Span) == true;
     }
 
     /// <summary>The owner whose history quota has paid for a batch of the last block; null if none has.</summary>

@@ -13,6 +13,9 @@ internal sealed record HistoryLedger(long Quota)
     /// <summary>The headers and certificates of the blocks that commit one block on an idle chain.</summary>
     public const int BlockOverhead = 2048;
 
+    /// <summary>The shortest pause between two ticks of a host, in milliseconds.</summary>
+    public const int TickPause = 50;
+
     // A faulty leader can order any number of a stolen key's batches. That must not lock the key's owner out for days.
     private const int MaxQuotasUsed = 3;
 
@@ -30,6 +33,10 @@ internal sealed record HistoryLedger(long Quota)
         var drained = (Int128)Math.Max(0, now.ToUnixTimeMilliseconds() - at) * Quota / TimeSpan.MillisecondsPerHour;
         return (long)Int128.Max(0, Math.Min(bytes, MaxQuotasUsed * Quota) - drained);
     }
+
+    /// <summary>Ticks at a host's pace are free, or one member's timers would use up the quotas of the others.</summary>
+    public bool HasFreeTick(string owner, DateTimeOffset now) =>
+        now.ToUnixTimeMilliseconds() - Members.GetValueOrDefault(owner).At >= TickPause;
 
     public StorageUsage Usage(DateTimeOffset now) =>
         new(Quota, [.. Members.Keys.Select(owner => new MemberUsage(owner, UsedBy(owner, now)))]);

@@ -20,6 +20,9 @@ internal interface IStoredMachine
     /// <summary>Whether a command is a read whose result may differ between replicas. Its client must be ready to read again.</summary>
     bool IsRead(ReadOnlySpan<byte> command) => false;
 
+    /// <summary>Whether a command only advances the time. Hosts send it for the timers of all members.</summary>
+    bool IsTick(ReadOnlySpan<byte> command) => false;
+
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 

@@ -226,7 +226,10 @@ public abstract partial class TypedStateMachine
 
         if (!walk.TryFinish([.. MigrationsTo(_clock.Version).Select(KeepingFailedRows)]))
             return VersionPhase.Migrating;
-        if (AttemptStep(UnmigratedRows.Begin, key: [], () => Begin(_clock.Version)) is { } failure)
+        // No client's row can make the first version fail.
+        if (_clock.Version == 1)
+            Begin(1);
+        else if (AttemptStep(UnmigratedRows.Begin, key: [], () => Begin(_clock.Version)) is { } failure)
             Failed?.Invoke(FormattableString.Invariant($"Begin({_clock.Version})"), failure);
         if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
         {

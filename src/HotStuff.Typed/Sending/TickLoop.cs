@@ -12,7 +12,7 @@ internal sealed class TickLoop(
     TypedClient client, Func<DateTimeOffset, bool> isDue, Func<Task<bool>> hasAbandonedCommands, Action<string> denied)
 {
     // Random pauses usually let one host submit first, so the others do not need to.
-    private const int MinPauseMs = 50;
+    private const int MinPauseMs = StateMachine.HistoryLedger.TickPause;
     private const int MaxPauseMs = 300;
 
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);

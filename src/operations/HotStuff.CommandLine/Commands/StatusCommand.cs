@@ -48,10 +48,9 @@ internal sealed class StatusCommand : HostCommand
         while (true)
         {
             var chain = await CurrentReplicas.AskAsync(options, includeEvidence: false, cancellationToken);
-            var isOver = options.TimeProvider.GetElapsedTime(began) >= WatchBound;
-            // If a replica's silence has taken all the time, one round of answers says nothing about progress.
-            if (!isOver)
-                first ??= chain;
+            // Progress shows only in a second round, even if a silent node has used up the time in the first.
+            var isOver = first is not null && options.TimeProvider.GetElapsedTime(began) >= WatchBound;
+            first ??= chain;
             var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration), first);
             if (!health.MayImprove || isOver)
                 return health;
