@@ -22,21 +22,26 @@ internal sealed class EndWitnesses(ReplicaId self, Epoch? restored)
     /// <param name="ended">That epoch.</param>
     /// <param name="handover">Its end.</param>
     /// <param name="ahead">What the peers' client ports have proven, if anything.</param>
-    public bool Confirm(EpochConfiguration ended, Handover handover, EpochChain? ahead)
+    /// <param name="hasVoted">A node that has not voted in its epoch may have an empty disk, and know nothing of a restore.</param>
+    public bool Confirm(EpochConfiguration ended, Handover handover, EpochChain? ahead, bool hasVoted)
     {
-        var (committee, end) = (ended.Committee, handover.End.Statement);
-        if (EpochChange.SalvageOf(handover.Change) is null)
-            return restored != ended.Epoch || CountIn(committee, end) >= committee.Quorum;
-        // A node that joined later, or has slept through the replacement of its peers, may be unable to ask that epoch's validators.
-        return CountIn(committee, end) >= committee.OneHonest || ended.FindNode(self) is null
-            || (ahead?.History.EndOf(ended.Epoch) == end && !committee.Members.All(ahead.Latest.Committee.Contains));
+        var (committee, end, isSalvage) = (ended.Committee, handover.End.Statement, EpochChange.SalvageOf(handover.Change) is not null);
+        if (!isSalvage && restored == ended.Epoch)
+            return CountIn(committee, end) >= committee.Quorum;
+        if (!isSalvage && (hasVoted || ended.FindNode(self) is null))
+            return true;
+        // The witnesses may have left or moved since. A rehearsed salvage may list such changes itself, so those do not count.
+        return CountIn(committee, end) >= committee.OneHonest || (ahead?.History.EndOf(ended.Epoch) == end
+            && !(isSalvage ? ahead.Find(ended.Epoch.Next)! : ended).Validators.All(ahead.Latest.Validators.Contains));
     }
 
     /// <summary>Whether f+1 validators have left the known history with a restore that is later than any salvage in it.</summary>
+    /// <remarks>Those that joined after its epoch took no part in it, and could only repeat what they were told.</remarks>
     public bool Overrule(EpochChain known, Handover second) =>
         EpochChange.SalvageOf(second.Change) is { View: var view }
         && !known.All.Any(epoch => epoch.Epoch > second.End.Epoch && epoch.Salvage?.View >= view)
-        && CountIn(known.Latest.Committee, second.End.Statement) >= known.Latest.Committee.OneHonest;
+        && known.Latest.Committee.Members.Intersect(known.Find(second.End.Epoch)!.Committee.Members)
+            .Count(member => Has(member, second.End.Statement)) >= known.Latest.Committee.OneHonest;
 
     private int CountIn(Committee committee, EndStatement end) => committee.Members.Count(member => Has(member, end));
 }

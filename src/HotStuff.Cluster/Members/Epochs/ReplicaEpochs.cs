@@ -104,7 +104,7 @@ internal sealed class ReplicaEpochs(
         var chain = factory.Known.Chain;
         if (chain.Latest.Limits.HistoryId == default || factory.Known.Observers().Contains(self))
             return;
-        var restores = chain.All.Where(epoch => epoch.Salvage is { IsExact: true }).ToList();
+        var restores = chain.All.Where(epoch => epoch.Epoch <= _current && epoch.Salvage is { IsExact: true }).ToList();
         if ((restores.FindLast(one => one.Epoch < _remindedOf.GetValueOrDefault(peer)) ?? restores.LastOrDefault()) is not { } next)
             return;
         _remindedOf[peer] = next.Epoch;
@@ -149,7 +149,7 @@ internal sealed class ReplicaEpochs(
     }
 
     private bool IsConfirmed(Handover handover) => store.FindCommitted(handover.End.Statement.Height)?.Id == handover.End.Statement.Closing
-        || _witnesses.Confirm(factory.Known.Chain.Latest, handover, Certified());
+        || _witnesses.Confirm(factory.Known.Chain.Latest, handover, Certified(), hasVoted: store.LoadRecord()?.LastVote is not null);
 
     /// <summary>A validator that has left the epoch responds with the end that it has followed.</summary>
     private void AskWitnesses(EndStatement end, PeersSnapshot peers)

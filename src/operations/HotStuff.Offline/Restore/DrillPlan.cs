@@ -12,8 +12,6 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
     public static string? WhyNoSalvage(RestorePlan plan, Genesis genesis, ChainStatus status, DateTimeOffset now)
     {
         var (kept, today) = (plan.History.Epochs.Latest, plan.Epochs.Latest);
-        if (status.Epochs?.ForkWith(plan.History.Epochs) is { } fork)
-            return $"the copies are of another history than the running chain, from the end of epoch {fork.Number} on: take a new backup";
         today = status.Configuration.Epoch > today.Epoch ? status.Configuration : today;
         var left = kept.Validators.Count(old => today.Find(old.Replica)?.ShareKey == old.ShareKey);
         if (left < kept.Committee.Quorum)
@@ -22,6 +20,8 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
                 + $"{today.Epoch.Number}: take a new backup";
         }
 
+        if (status.Epochs is { } running && plan.History.WhyNotIn(running) is { } doubt)
+            return $"the copies may be of another history than the running chain, so take a new backup: {doubt}";
         var salvage = SalvageChoice.Decide(Salvage.ViewAt(now), plan.History.Certificate, isRestore: true);
         var draft = plan.Carried.Draft(salvage, new MemberChanges().Make(kept), new OwnerChanges { Founders = genesis.Founders }, []);
         return EpochRules.NoRoom(EpochFile.EncodedBytes(draft.Configuration.Terms) + salvage.Encode().Length, kept.Limits);

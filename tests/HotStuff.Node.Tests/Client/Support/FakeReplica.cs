@@ -271,6 +271,6 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         var statement = cluster.Genesis.Limits.SignedCommands
             ? SignedBytes.Reply(chain, Chain.Latest.Epoch, Replica, of, SegmentResults.ReceiptsOf(batch))
             : SignedBytes.Reply(chain, Replica, of, SegmentResults.DigestOf(batch));
-        client.TrySendResults(batch, Chain.Latest.Epoch, Sign(_signer.Sign(statement)), Proposer);
+        client.TrySendResults(batch, Chain.Latest.Epoch, Sign(_signer.Sign(Chain.Latest.Committee.Scope.Bind(statement))), Proposer);
     }
 }

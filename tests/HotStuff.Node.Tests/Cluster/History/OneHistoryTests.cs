@@ -57,7 +57,8 @@ public sealed class OneHistoryTests : IDisposable
         {
             Warn = warnings.Add,
         };
-        epochs.OnEnd(new EpochEnd(new ReplicaId(1), real.HandoverOf(Epoch.Genesis)!), null, PeersSnapshot.Empty);
+        foreach (var peer in (ReplicaId[])[new(1), new(3)])
+            epochs.OnEnd(new EpochEnd(peer, real.HandoverOf(Epoch.Genesis)!), peer, PeersSnapshot.Empty);
 
         var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), null, PeersSnapshot.Empty));
 

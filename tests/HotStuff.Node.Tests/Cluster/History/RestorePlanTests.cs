@@ -224,6 +224,7 @@ public sealed class RestorePlanTests : IDisposable
 
         Assert.Null(WhyNot(old, other));
         Assert.Contains("only 2 are still in use", WhyNot(old, Chain.End(Blocks, Chain.First.Renewing(2)).Epochs), StringComparison.Ordinal);
+        Assert.Contains("another history", WhyNot(old, Chain.Restored), StringComparison.Ordinal);
         Assert.Contains("another history", WhyNot(Plan(Archive("lost", blocks, other)), Chain.Restored), StringComparison.Ordinal);
 
         static string? WhyNot(RestorePlan plan, EpochChain running) =>

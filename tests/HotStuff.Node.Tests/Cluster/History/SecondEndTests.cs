@@ -66,6 +66,24 @@ public sealed class SecondEndTests : IDisposable
         Assert.DoesNotContain(true, Send(Start(Again), Chain.Restored, 1, 2, 3));
     }
 
+    [Fact]
+    public void One_peer_takes_neither_a_wiped_replica_into_a_lost_epoch_nor_a_newcomer_into_a_rehearsal()
+    {
+        Assert.Equal([false, false], Send(Start(Chain.First, self: 4), Chain.Restored, 3, 3));
+        Assert.Equal([false, false, true], Send(Start(Chain.First), Ordinary, 3, 3, 1));
+    }
+
+    [Fact]
+    public void A_validator_that_joined_after_a_rehearsal_is_no_witness_of_it()
+    {
+        var first = Chain.First.Latest;
+        var joined = ReplicaKeys.Create(first, new ReplicaId(4)).Describe(PortPlan.Default.Local(4));
+
+        var epochs = Start(Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Add(joined))).Epochs);
+
+        Assert.Equal([false, false], Send(epochs, Chain.Restored, 3, 4));
+    }
+
     // Each message names another sender.
     private static bool[] Send(ReplicaEpochs epochs, EpochChain history, params int?[] connections) =>
     [
@@ -73,10 +91,10 @@ public sealed class SecondEndTests : IDisposable
             new EpochEnd(new ReplicaId(named), history.HandoverOf(Epoch.Genesis)!), peer is { } index ? new ReplicaId(index) : null, PeersSnapshot.Empty)),
     ];
 
-    private ReplicaEpochs Start(EpochChain stored)
+    private ReplicaEpochs Start(EpochChain stored, int self = 0)
     {
         var known = new KnownEpochs(Chain.Genesis, stored.Since(Epoch.Genesis));
         var factory = new EpochFactory(NodeSettings.From(NodeConfiguration.Reference), _store, known, _ => Chain.Signers[0], null, 1, HostRuntime.Default);
-        return new ReplicaEpochs(factory, _store, default, factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, () => { });
+        return new ReplicaEpochs(factory, _store, new(self), factory.Create(Epoch.Genesis, true, true).Current, [], _ => { }, () => { });
     }
 }

@@ -129,11 +129,12 @@ internal sealed class EpochSalvageCommand : FileCommand
         : throw new ProblemException($"the copies end in epoch {proven.Statement.Epoch.Number}, but the chain is in {current.Number}");
 
     /// <summary>The last block of the copies, and what the salvage repeats; both null if no copy is named.</summary>
-    private async Task<(QuorumCertificate?, CarriedKeys?)> ReadCopiesAsync(ParseResult arguments, CommandFiles files, CancellationToken stop)
+    private async Task<(QuorumCertificate?, CarriedKeys?)> ReadCopiesAsync(
+        ParseResult arguments, CommandFiles files, CancellationToken cancellation)
     {
         if (!arguments.IsGiven(_backup) && !_copies.IsGiven(arguments))
             return default;
-        using var copies = new OpenCopies(_current.Read(arguments), files, stop);
+        using var copies = new OpenCopies(_current.Read(arguments), files, cancellation);
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], copies, _current.LocalCluster(arguments));
         if (RestoreChecks.WhyNotWith(_current.Read(arguments).Genesis, plan.History) is { } whyNot)
             throw new ProblemException(whyNot);
