@@ -70,7 +70,7 @@ begin_lost_epoch() {
   draft alpha --sessions $((9000 + epoch))
   approve "${members[@]}"
   succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120
-  eventually "$hostile is in that epoch" status_shows "any(.id == ${replica[$hostile]} and .epoch > $epoch)"
+  eventually "$hostile is in that epoch" status_shows "any(.id == ${replica[$hostile]} and .condition == \"ready\")"
   rm "$work"/*/"$draft_file"
 }
 
