@@ -11,6 +11,8 @@ if (args is ["identifiers", var identifiers])
     return IdentifierLoad.Run(int.Parse(identifiers, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["views", var replicas])
     return ViewCost.Run(int.Parse(replicas, System.Globalization.CultureInfo.InvariantCulture));
+if (args is ["files"])
+    return ManyFiles.Run();
 if (args is ["typed"])
     return TypedCost.Run();
 if (args is ["quota", "memory" or "disk", "kv" or "typed" or "events"])

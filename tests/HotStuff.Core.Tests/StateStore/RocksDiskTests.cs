@@ -24,6 +24,39 @@ public sealed class RocksDiskTests : IDisposable
         }
     }
 
+    [PlatformFact(Needs.Linux)]
+    [Trait("Run", "long")]
+    public void Table_files_stay_open_up_to_a_limit_that_follows_the_limit_of_the_process()
+    {
+        const int Files = 300;
+        var disk = new RocksDisk(_directory.Path, cacheBytes: 8 << 20);
+        using (var live = disk.Open("live"))
+        {
+            for (var i = 0; i < Files; i++)
+            {
+                using var batch = live.Begin([]);
+                batch.Put(BitConverter.GetBytes(i), "value"u8);
+                batch.Commit();
+            }
+        }
+
+        // RocksDB reserves ten of its files for other purposes.
+        Assert.InRange(OpenAfterLookups(disk.Open), Math.Min(Files, (OpenFileLimit.Current / 4) - 12), Files);
+        Assert.InRange(OpenAfterLookups(disk.OpenToRead), Math.Min(Files, (OpenFileLimit.Current / 16) - 12), Files);
+        Assert.InRange(OpenAfterLookups(new RocksDisk(_directory.Path, cacheBytes: 8 << 20) { MaxFiles = 256 }.Open), 244, 256);
+
+        int OpenAfterLookups(Func<string, IEntryDatabase> open)
+        {
+            using var database = open("live");
+            byte[] value = [];
+            for (var i = 0; i < Files; i++)
+                Assert.Equal(5, database.Read(BitConverter.GetBytes(i), ref value));
+            var folder = Path.GetFileName(_directory.Path);
+            return Directory.GetFileSystemEntries("/proc/self/fd").Select(descriptor => new FileInfo(descriptor).LinkTarget ?? "")
+                .Count(file => file.Contains(folder, StringComparison.Ordinal) && file.EndsWith(".sst", StringComparison.Ordinal));
+        }
+    }
+
     [Fact]
     public void Checkpoints_are_deleted_under_one_name_while_the_live_database_has_their_files_open()
     {

@@ -86,7 +86,7 @@ internal sealed class NodeCommand : HostCommand
 
     private async Task<int> RunAsync(NodeSettings settings, ParseResult arguments, CancellationToken stop)
     {
-        if (OpenFileLimit.Warning() is { } warning)
+        if (OpenFileLimit.WarningOf(OpenFileLimit.Current) is { } warning)
             NodeLog.Note(settings.LogFile.Path, warning);
         var files = ServiceFiles.Load(settings);
         using var identity = await ReplicaIdentity.LoadAsync(settings, line => NodeLog.Note(settings.LogFile.Path, line), stop);

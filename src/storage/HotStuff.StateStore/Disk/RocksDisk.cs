@@ -21,6 +21,12 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     /// <summary>Whether commands read the databases. If not, rarer compactions save more than the slower reads cost.</summary>
     public bool ServesCommands { get; init; } = true;
 
+    /// <summary>
+    /// How many table files a writable database keeps open. A lookup in any other file reads that file's whole filter and index. The rest
+    /// of the process's limit is for sockets, a download, and checkpoints, each of which keeps a quarter as many open.
+    /// </summary>
+    public int MaxFiles { get; init; } = Math.Clamp(OpenFileLimit.Current / 4, 256, 65_536);
+
     public long CachedBytes => (long)_cache.Value.GetUsage();
 
     public IReadOnlyList<string> Names => Try<string[]>(() =>
@@ -49,14 +55,14 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             RocksEntries.RemoveBatchFiles(PathOf(name));
             DurableFile.FlushDirectory(PathOf(name));
         });
-        return Try(() => new RocksEntries(this, name, RocksDb.Open(ForWriting(Options(maxFiles: 256)), PathOf(name))));
+        return Try(() => new RocksEntries(this, name, RocksDb.Open(ForWriting(Options(MaxFiles)), PathOf(name))));
     }
 
     public IEntryDatabase OpenToRead(string name) => Try(() =>
     {
         RocksLibrary.Load();
         RequireSeal(name);
-        return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(maxFiles: 64), PathOf(name), errorIfLogFileExists: false));
+        return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(MaxFiles / 4), PathOf(name), errorIfLogFileExists: false));
     });
 
     public void Rename(string name, string newName) => Change(() =>
@@ -155,6 +161,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         .SetCreateIfMissing(true)
         .SetParanoidChecks(true)
         .SetMaxOpenFiles(maxFiles)
+        // By default the limit is divided among 64 shards, some of which are full long before it is reached.
+        .SetTableCacheNumShardbits(0)
         .SetMaxBackgroundCompactions(1)
         .SetLevel0FileNumCompactionTrigger(ServesCommands ? 4 : 8)
         // Each compaction of level 0 rewrites the level below it, so keep that level small. This size also limits level 0.
