@@ -32,4 +32,7 @@ public enum Needs
 
     /// <summary>The package softhsm2.</summary>
     SoftHsm,
+
+    /// <summary>SoftHSM and a C compiler on Linux.</summary>
+    ImitatedHsm,
 }

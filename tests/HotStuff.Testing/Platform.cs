@@ -54,7 +54,8 @@ internal static class Platform
         Needs.ImmediateDeletion when !DeletesImmediately() => "needs a file system that deletes open files immediately",
         Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
         Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
-        Needs.SoftHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
+        Needs.ImitatedHsm when !OperatingSystem.IsLinux() || !File.Exists("/usr/bin/cc") => "needs a C compiler on Linux",
+        Needs.SoftHsm or Needs.ImitatedHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
         _ => null,
     });
 

@@ -7,6 +7,8 @@ public sealed class SoftHsm(TemporaryDirectory directory)
 {
     private static readonly string[] Prefixes = ["/usr", "/usr/local", "/opt/homebrew"];
 
+    private string? _imitation;
+
     /// <summary>The library's path; null unless it is installed with its tool.</summary>
     public static string? Module { get; } = Prefixes
         .Where(prefix => File.Exists($"{prefix}/bin/softhsm2-util"))
@@ -28,6 +30,13 @@ public sealed class SoftHsm(TemporaryDirectory directory)
         WritePin(label, pin);
     }
 
+    /// <summary>Makes the tokens behave like a device that imitated-hsm.c knows.</summary>
+    public void Imitate(string device) => _imitation = Compile("imitation.so", "-shared", "-fPIC", $"-D{device}");
+
+    /// <summary>Generates a key in the only token, as a vendor's tool would. imitated-hsm.c lists the kinds.</summary>
+    public void GenerateKey(string pin, string label, string id, string kind = "sensitive") =>
+        Assert.Equal(0, SystemProgram.Run("env", $"SOFTHSM2_CONF={Settings}", Compile("vendor-tool", "-DTOOL"), pin, label, id, kind));
+
     /// <summary>Changes only the PIN file.</summary>
     public void WritePin(string label, string pin)
     {
@@ -43,11 +52,19 @@ public sealed class SoftHsm(TemporaryDirectory directory)
     /// <summary>Starts <c>hotstuff</c> in the directory.</summary>
     public TestProcess Start(string line) => HotStuffProcess.Start(Configure, line.Split(' '));
 
+    private string Compile(string name, params string[] options)
+    {
+        var (source, output) = (Path.Combine(Checkout.Root, "tests", "HotStuff.Testing", "imitated-hsm.c"), directory.File(name));
+        if (!File.Exists(output))
+            Assert.Equal(0, SystemProgram.Run("cc", [.. options, $"-DSOFTHSM=\"{Module}\"", "-o", output, source, "-ldl"]));
+        return output;
+    }
+
     private void Configure(ProcessStartInfo info)
     {
         info.WorkingDirectory = directory.Path;
         info.Environment["SOFTHSM2_CONF"] = Settings;
-        info.Environment["HOTSTUFF_PKCS11_MODULE"] = Module;
+        info.Environment["HOTSTUFF_PKCS11_MODULE"] = _imitation ?? Module;
         info.Environment["HOTSTUFF_PKCS11_PIN_FILE"] = directory.Path;
         info.Environment.Remove("HOTSTUFF_PKCS11_STATE_DIR");
     }

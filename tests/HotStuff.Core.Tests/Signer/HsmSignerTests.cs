@@ -188,6 +188,8 @@ public sealed class HsmSignerTests : IDisposable
 
         public byte[] Generate(string token, byte[] id) => Convert.FromHexString(KeyOf(id).PublicKey);
 
+        public (byte[] Id, byte[] PublicKey) Adopt(string token, string label) => throw new NotSupportedException();
+
         public byte[] Sign(string token, byte[] id, byte[] statement)
         {
             using var key = KeyOf(id).Open();

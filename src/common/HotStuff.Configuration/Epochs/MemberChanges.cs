@@ -72,9 +72,17 @@ internal sealed record MemberChanges
         var suite = SignatureSuites.Get(current.Signatures);
         if (Token is not null)
             ReplicaKeys.RequireHsmSupport(suite);
+        if (Token is { Adopted.Count: > 0 } && rotated.Count + generated != 1)
+        {
+            throw new ConfigurationProblemException(
+                $"--hsm-keys names the keys of one replica, but {rotated.Count + generated} get new keys; draft an epoch for each");
+        }
+
         var observerKeys = joining[voting..].ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token));
+        var members = needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null;
+        RequireUnused(observerKeys.Concat(members?.Keys ?? []), current);
         return new DraftedMembers(
-            needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null,
+            members,
             [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
             [.. rotated.Select(validator => validator.Replica)])
         {
@@ -89,6 +97,16 @@ internal sealed record MemberChanges
         };
 
         ReplicaId NumberOf(int position) => new(current.NextReplica + position);
+    }
+
+    /// <summary>A rotation that adopted a current key would leave that key valid.</summary>
+    private static void RequireUnused(IEnumerable<ReplicaKeys> made, EpochConfiguration current)
+    {
+        foreach (var key in made.SelectMany(keys => new[] { keys.Identity, keys.Share }).OfType<HsmKey>())
+        {
+            if (current.Terms.Nodes.FirstOrDefault(node => node.IdentityKey == key.PublicKey || node.ShareKey == key.PublicKey) is { } user)
+                throw new ConfigurationProblemException($"--hsm-keys names a key that {user.Replica} already uses; generate new keys");
+        }
     }
 
     private static List<Validator> Named(string option, string? list, IEnumerable<Validator> allowed, string kind) =>

@@ -7,7 +7,8 @@ namespace HotStuff.Configuration;
 /// <summary>An Ed25519 key in a PKCS#11 token. Key files never name the library to load, because they can come from a drafter.</summary>
 internal sealed class HsmKey(HsmToken token, byte[] id, byte[] publicKey) : StoredKey
 {
-    public const int IdSize = 16;
+    public const int GeneratedIdSize = 16;
+    public const int MaxIdSize = 128;
     public const int PublicKeySize = 32;
 
     private readonly PublicKey _verifier =
@@ -23,7 +24,10 @@ internal sealed class HsmKey(HsmToken token, byte[] id, byte[] publicKey) : Stor
         var label = fields.Text("token");
         if (!HsmToken.IsLabel(label))
             throw fields.Problem("token", $"\"{GivenText.Shown(label)}\"", HsmToken.AllowedLabel);
-        var key = new HsmKey(new HsmToken(hsm, label), fields.Bytes("id", IdSize), fields.Bytes("publicKey", PublicKeySize));
+        var id = fields.Bytes("id");
+        if (id.Length is 0 or > MaxIdSize)
+            throw fields.Problem("id", $"{id.Length} bytes long", $"1 to {MaxIdSize} bytes");
+        var key = new HsmKey(new HsmToken(hsm, label), id, fields.Bytes("publicKey", PublicKeySize));
         fields.NoOthers();
         return key;
     }

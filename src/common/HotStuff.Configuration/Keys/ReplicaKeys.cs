@@ -84,7 +84,7 @@ public sealed class ReplicaKeys
     /// <summary>Generates both keys, in software if there is no token.</summary>
     internal static ReplicaKeys Generate(ChainId chain, ISignatureSuite suite, ReplicaId replica, HsmToken? token) => token is null
         ? CreateOutsideGroup(chain, suite, replica, RandomNumberGenerator.GetBytes(SecretSize))
-        : new(chain, suite, replica, token.Generate(), token.Generate());
+        : new(chain, suite, replica, token.NewKey(), token.NewShareKey());
 
     /// <summary>Generates the share key alone. With a threshold scheme it is a placeholder, which a promotion replaces.</summary>
     internal static ReplicaKeys CreateOutsideGroup(ChainId chain, ISignatureSuite suite, ReplicaId replica, byte[] identitySecret) =>

@@ -18,7 +18,7 @@ internal abstract class StoredKey
 
     /// <summary>Generates an Ed25519 key, in software if there is no token.</summary>
     public static StoredKey Generate(HsmToken? token) =>
-        token is null ? new InFile(RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize)) : token.Generate();
+        token is null ? new InFile(RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize)) : token.NewKey();
 
     /// <summary>Does not access the token. Without <paramref name="hsm"/>, keys in tokens are rejected.</summary>
     public static StoredKey Read(JsonFields file, string field, IHsm? hsm) => file.HasObject(field)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using HotStuff.Crypto;
 
@@ -19,14 +20,19 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
     private const int MaxBytes = 1024;
     private static readonly TimeSpan OtherLoginTimeout = TimeSpan.FromSeconds(2);
 
+    // Some tokens need a login for each session, and the user types the PIN only once.
+    private readonly ConcurrentDictionary<string, byte[]> _typed = new(StringComparer.Ordinal);
+
     /// <summary>Calls <paramref name="logIn"/> at most once. It returns null on success.</summary>
     /// <exception cref="HsmException">The login failed, or was not attempted.</exception>
     public void LogIn(string token, Func<byte[], LoginFailure?> logIn)
     {
         if (path is null)
         {
-            if (logIn(Prompt(token)) is { } typo)
+            var pin = _typed.TryRemove(token, out var accepted) ? accepted : Prompt(token);
+            if (logIn(pin) is { } typo)
                 throw new HsmException(token, typo.Reason);
+            _typed[token] = pin;
             return;
         }
 
@@ -118,6 +124,3 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
         return "";
     }
 }
-
-/// <summary>Why a login failed, and whether the token may have counted it as a wrong PIN.</summary>
-internal sealed record LoginFailure(string Reason, bool MayCount);

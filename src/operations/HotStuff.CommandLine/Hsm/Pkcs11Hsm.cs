@@ -33,7 +33,9 @@ internal sealed class Pkcs11Hsm(bool isUnattended) : IHsm, IDisposable
     /// <summary>For commands that exit at the first failure. It may prompt for a PIN.</summary>
     public static Pkcs11Hsm Shared { get; } = CreateShared();
 
-    public byte[] Generate(string token, byte[] id) => Use(token, open => open.Generate(id));
+    public byte[] Generate(string token, byte[] id) => Use(token, open => Pkcs11Keys.Generate(open, id));
+
+    public (byte[] Id, byte[] PublicKey) Adopt(string token, string label) => Use(token, open => Pkcs11Keys.Adopt(open, label));
 
     public byte[] Sign(string token, byte[] id, byte[] statement) => Use(token, open => open.Sign(id, statement));
 
@@ -66,20 +68,21 @@ internal sealed class Pkcs11Hsm(bool isUnattended) : IHsm, IDisposable
         }
     }
 
-    private byte[] Use(string label, Func<Pkcs11Token, byte[]> operation)
+    private T Use<T>(string label, Func<Pkcs11Token, T> operation)
     {
-        byte[]? result = null;
+        var hasFailed = true;
         _loaded.EnterReadLock();
         try
         {
             var token = _tokens.TryGetValue(label, out var open) ? open : Open(label);
-            result = Pkcs11Call.Run(label, () => operation(token));
+            var result = Pkcs11Call.Run(label, () => operation(token));
+            hasFailed = false;
             return result;
         }
         finally
         {
             _loaded.ExitReadLock();
-            if (result is null)
+            if (hasFailed)
                 Unload();
         }
     }

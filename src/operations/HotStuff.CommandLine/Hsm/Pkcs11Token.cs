@@ -1,73 +1,57 @@
 using System.Collections.Concurrent;
 using Net.Pkcs11Interop.Common;
 using Net.Pkcs11Interop.HighLevelAPI;
-using Net.Pkcs11Interop.HighLevelAPI.Factories;
 
 namespace HotStuff.CommandLine;
 
 /// <summary>A token after login. Thread-safe: each concurrent caller gets its own session. Valid until the library is unloaded.</summary>
-internal sealed class Pkcs11Token(ISlot slot, string label)
+internal sealed class Pkcs11Token(ISlot slot, string label, PinSource pins)
 {
-    // CKM_EC_EDWARDS_KEY_PAIR_GEN and CKM_EDDSA of PKCS#11 3.0, which Pkcs11Interop lacks.
-    private const CKM GenerateEdwards = (CKM)0x1055;
+    // CKM_EDDSA of PKCS#11 3.0, which Pkcs11Interop lacks.
     private const CKM EdDsa = (CKM)0x1057;
-
-    private static readonly byte[] Ed25519Oid = [0x06, 0x03, 0x2b, 0x65, 0x70];
 
     private readonly ConcurrentStack<ISession> _idle = new();
     private readonly ConcurrentDictionary<string, IObjectHandle> _keys = new(StringComparer.Ordinal);
+    private readonly Lock _loggingIn = new();
 
-    private IObjectAttributeFactory Attributes => slot.Factories.ObjectAttributeFactory;
+    public string Label => label;
 
     public static Pkcs11Token Open(IPkcs11Library library, string label, PinSource pins)
     {
         var found = Pkcs11Call.Run(label, () => Find(library, label));
         var session = Pkcs11Call.Run(label, () => found.OpenSession(SessionType.ReadOnly));
-        pins.LogIn(label, pin => Pkcs11Call.Run(label, () => LogIn(session, pin)));
-        var token = new Pkcs11Token(found, label);
+        var token = new Pkcs11Token(found, label, pins);
+        token.LogIn(session);
         token._idle.Push(session);
         return token;
     }
 
-    public byte[] Generate(byte[] id)
-    {
-        using var session = slot.OpenSession(SessionType.ReadWrite);
-        using var mechanism = slot.Factories.MechanismFactory.Create(GenerateEdwards);
-        session.GenerateKeyPair(
-            mechanism,
-            [.. Template(id, CKA.CKA_VERIFY), Attributes.Create(CKA.CKA_EC_PARAMS, Ed25519Oid)],
-            [.. Template(id, CKA.CKA_SIGN, CKA.CKA_PRIVATE, CKA.CKA_SENSITIVE), Attributes.Create(CKA.CKA_EXTRACTABLE, false)],
-            out var publicKey,
-            out var privateKey);
-        List<CKA> guarantees = [CKA.CKA_ALWAYS_SENSITIVE, CKA.CKA_NEVER_EXTRACTABLE];
-        if (!session.GetAttributeValue(privateKey, guarantees).TrueForAll(attribute => attribute.GetValueAsBool()))
-            throw new HsmException(label, "it generated a key that can be exported, so the key is not used; check the token's policy");
-
-        // Some tokens wrap the point in a DER octet string.
-        return session.GetAttributeValue(publicKey, [CKA.CKA_EC_POINT])[0].GetValueAsByteArray() switch
-        {
-            { Length: HsmKey.PublicKeySize } bare => bare,
-            [0x04, HsmKey.PublicKeySize, .. { Length: HsmKey.PublicKeySize } wrapped] => wrapped,
-            _ => throw new HsmException(label, "it generated a key that is not an Ed25519 key"),
-        };
-    }
-
-    public byte[] Sign(byte[] id, byte[] statement)
+    public T Read<T>(Func<ISession, T> operation)
     {
         var session = _idle.TryPop(out var idle) ? idle : slot.OpenSession(SessionType.ReadOnly);
+        var result = Run(session, operation);
+        _idle.Push(session);
+        return result;
+    }
+
+    public T Write<T>(Func<ISession, T> operation)
+    {
+        using var session = slot.OpenSession(SessionType.ReadWrite);
+        return Run(session, operation);
+    }
+
+    public byte[] Sign(byte[] id, byte[] statement) => Read(session =>
+    {
         var name = Convert.ToHexStringLower(id);
         if (!_keys.TryGetValue(name, out var key))
         {
-            List<IObjectAttribute> wanted = [Attributes.Create(CKA.CKA_CLASS, CKO.CKO_PRIVATE_KEY), Attributes.Create(CKA.CKA_ID, id)];
-            _keys[name] = key = session.FindAllObjects(wanted).FirstOrDefault()
+            _keys[name] = key = Pkcs11Keys.Find(session, CKO.CKO_PRIVATE_KEY, CKA.CKA_ID, id).FirstOrDefault()
                 ?? throw new HsmException(label, $"it has no private key with the id {name}; restore the key from the token's backup");
         }
 
         using var mechanism = slot.Factories.MechanismFactory.Create(EdDsa);
-        var signature = session.Sign(mechanism, key, statement);
-        _idle.Push(session);
-        return signature;
-    }
+        return session.Sign(mechanism, key, statement);
+    });
 
     private static ISlot Find(IPkcs11Library library, string label)
     {
@@ -99,7 +83,28 @@ internal sealed class Pkcs11Token(ISlot slot, string label)
         }
     }
 
-    private static LoginFailure? LogIn(ISession session, byte[] pin)
+    /// <summary>By the standard, a login holds for all sessions. On a NetHSM it holds only for its own.</summary>
+    private T Run<T>(ISession session, Func<ISession, T> operation)
+    {
+        try
+        {
+            return operation(session);
+        }
+        catch (Pkcs11Exception e) when (e.RV == CKR.CKR_USER_NOT_LOGGED_IN)
+        {
+            LogIn(session);
+            return operation(session);
+        }
+    }
+
+    private void LogIn(ISession session)
+    {
+        // A concurrent login would take this one's marker for a failure.
+        lock (_loggingIn)
+            pins.LogIn(label, pin => Pkcs11Call.Run(label, () => TryLogIn(session, pin)));
+    }
+
+    private LoginFailure? TryLogIn(ISession session, byte[] pin)
     {
         try
         {
@@ -108,21 +113,7 @@ internal sealed class Pkcs11Token(ISlot slot, string label)
         }
         catch (Pkcs11Exception e)
         {
-            return e.RV switch
-            {
-                CKR.CKR_USER_ALREADY_LOGGED_IN => null,
-                CKR.CKR_PIN_INCORRECT or CKR.CKR_PIN_LEN_RANGE => new("the PIN is wrong", MayCount: true),
-                CKR.CKR_DEVICE_REMOVED or CKR.CKR_TOKEN_NOT_PRESENT or CKR.CKR_SESSION_CLOSED or CKR.CKR_SESSION_HANDLE_INVALID =>
-                    new($"it was disconnected ({e.RV})", MayCount: false),
-                _ => new($"the login failed with {e.RV}", MayCount: true),
-            };
+            return e.RV == CKR.CKR_USER_ALREADY_LOGGED_IN ? null : LoginFailure.Of(e.RV, InfoOf(slot)?.TokenFlags.UserPinCountLow);
         }
     }
-
-    private IEnumerable<IObjectAttribute> Template(byte[] id, params CKA[] flags) =>
-    [
-        Attributes.Create(CKA.CKA_ID, id),
-        Attributes.Create(CKA.CKA_LABEL, $"hotstuff-{Convert.ToHexStringLower(id.AsSpan(0, 8))}"),
-        .. flags.Append(CKA.CKA_TOKEN).Select(flag => Attributes.Create(flag, true)),
-    ];
 }

@@ -52,7 +52,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "--refresh",
         "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
-    private readonly HsmOption _hsm = new("the keys of --rotate, --replace and --add");
+    private readonly HsmOption _hsm = HsmOption.ForReplicas("the keys of --rotate, --replace and --add");
     private readonly MoveOption _moves = new();
     private readonly MemberOptions _owners = new();
     private readonly OwnerOptions _identities = new();
@@ -64,7 +64,7 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         _current.AddTo(this);
         Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
-        Add(_hsm.Option);
+        Add(_hsm.Option, _hsm.Adopted);
         Add([.. _identities.Changes, _identities.VouchFor]);
         Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);

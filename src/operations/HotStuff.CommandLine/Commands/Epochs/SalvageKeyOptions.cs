@@ -10,13 +10,13 @@ namespace HotStuff.CommandLine;
 internal sealed class SalvageKeyOptions
 {
     private readonly OwnerOptions _owners = new();
-    private readonly HsmOption _hsm = new("the keys of --rotate");
+    private readonly HsmOption _hsm = HsmOption.ForReplicas("the keys of --rotate");
     private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "The replicas or observers to remove, by number", "I,J");
     private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "The replicas that get new keys, by number", "I,J");
     private readonly Option<string[]> _revoke = NewOption.RepeatableText(
         "--revoke", "Revokes a client's public key for all authorities, or the key of a grant file for its own; can be repeated", "KEY");
 
-    public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _hsm.Option];
+    public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _hsm.Option, _hsm.Adopted];
 
     public DraftedMembers MembersAfter(ParseResult arguments, EpochConfiguration current) =>
         new MemberChanges { Removed = arguments.GetValue(_remove), Rotated = arguments.GetValue(_rotate), Token = _hsm.Read(arguments) }

@@ -25,8 +25,8 @@ internal sealed class MemberCreateCommand : HostCommand
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
-    private readonly HsmOption _hsm = new("your replica's keys, and by default the key of --authority,");
-    private readonly HsmOption _authorityHsm = new("the key of --authority", "--authority-hsm");
+    private readonly HsmOption _hsm = HsmOption.ForReplicas("your replica's keys, and by default the key of --authority,");
+    private readonly HsmOption _authorityHsm = HsmOption.ForAuthority("the key of --authority", "--authority-hsm");
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");
 
     public MemberCreateCommand()
@@ -34,7 +34,7 @@ internal sealed class MemberCreateCommand : HostCommand
     {
         Arguments.Add(_name);
         _host.Required = true;
-        Add(_host, _authority, _signatures, _basePort, _hsm.Option, _authorityHsm.Option, _out);
+        Add(_host, _authority, _signatures, _basePort, _hsm.Option, _hsm.Adopted, _authorityHsm.Option, _authorityHsm.Adopted, _out);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff member create alpha --host alpha.example --authority"];
@@ -46,11 +46,9 @@ internal sealed class MemberCreateCommand : HostCommand
             throw ProblemException.Usage($"NAME is '{name}'; allowed: {ListedOwner.AllowedName}");
         var address = AddressOf(arguments);
         var signatures = arguments.GetRequiredValue(_signatures);
-        var (token, authorityToken) = (_hsm.Read(arguments), _authorityHsm.Read(arguments));
+        var (token, authorityToken) = TokensOf(arguments);
         if (token is not null)
             ReplicaKeys.RequireHsmSupport(SignatureSuites.Get(signatures));
-        if (authorityToken is not null && !arguments.GetValue(_authority))
-            throw ProblemException.Usage($"{_authorityHsm.Option.Name} is only for {_authority.Name}");
         var directory = arguments.GetRequiredValue(_out);
         var memberFile = Path.Combine(directory, $"{name}.member.json");
         var keyFile = Path.Combine(directory, MemberKey.FileName);
@@ -60,7 +58,7 @@ internal sealed class MemberCreateCommand : HostCommand
 
         CommonOptions.MakeDirectory(_out.Name, directory);
         // Files are written last, so that the command can be repeated after a token has failed.
-        var authorityKey = authorityFile is null ? null : StoredKey.Generate(authorityToken ?? token);
+        var authorityKey = authorityFile is null ? null : StoredKey.Generate(authorityToken);
         using var authority = authorityKey is null ? null : new ClientKey(authorityKey.Open());
         var key = MemberKey.Create(name, signatures, address, authority, token);
         if (authorityKey is not null)
@@ -73,6 +71,22 @@ internal sealed class MemberCreateCommand : HostCommand
             Console.Out.WriteLine($"{authorityFile}: private, grants rights to your clients");
         Console.Out.WriteLine($"{memberFile}: public; send it to whoever assembles the genesis file, or drafts the epoch that admits you");
         return Task.FromResult(ExitCode.Ok);
+    }
+
+    private (HsmToken? Replica, HsmToken? Authority) TokensOf(ParseResult arguments)
+    {
+        Option[] ofAuthority = [_authorityHsm.Option, _authorityHsm.Adopted];
+        if (!arguments.GetValue(_authority) && ofAuthority.FirstOrDefault(arguments.IsGiven) is { } given)
+            throw ProblemException.Usage($"{given.Name} is only for {_authority.Name}");
+        var replica = _hsm.Read(arguments);
+        var authority = _authorityHsm.Read(arguments, replica?.Label);
+        if (authority is { Adopted: [var key] }
+            && replica?.Label == authority.Label && replica.Adopted.Contains(key, StringComparer.Ordinal))
+        {
+            throw ProblemException.Usage($"{_authorityHsm.Adopted.Name} is '{key}', a key of the replica; the authority needs its own");
+        }
+
+        return (replica, authority);
     }
 
     private ReplicaAddress AddressOf(ParseResult arguments)

@@ -31,7 +31,7 @@ internal sealed class MemberKey
     {
         var suite = SignatureSuites.Get(signatures);
         var identity = StoredKey.Generate(token);
-        if (token?.Generate() is { } inToken)
+        if (token?.NewShareKey() is { } inToken)
             return new MemberKey(Member.Sign(name, signatures, address, identity, inToken.PublicKey, authority), identity, inToken);
         var share = suite.HasCommitments ? null : suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes);
         var member = Member.Sign(name, signatures, address, identity, share?.ShareKeys[0] ?? "", authority);

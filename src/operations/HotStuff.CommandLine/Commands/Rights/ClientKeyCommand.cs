@@ -7,13 +7,13 @@ namespace HotStuff.CommandLine;
 internal sealed class ClientKeyCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The key file to create, readable only by you" };
-    private readonly HsmOption _hsm = new("an authority's key");
+    private readonly HsmOption _hsm = HsmOption.ForAuthority("an authority's key", "--hsm");
 
     public ClientKeyCommand()
         : base("client-key", "Generates a key for a client, or for an authority that grants rights to clients.")
     {
         Arguments.Add(_file);
-        Add(_hsm.Option);
+        Add(_hsm.Option, _hsm.Adopted);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff client-key alice.key", "hotstuff client-key authority.key --hsm vault"];
