@@ -14,7 +14,7 @@ namespace HotStuff.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
-    private static readonly DiagnosticDescriptor[] AllRules = [.. Rules.All, .. PlatformRules.All];
+    private static readonly DiagnosticDescriptor[] AllRules = [.. Rules.All, .. PlatformRules.All, StorageRule.Lossy];
 
     private static readonly Dictionary<DiagnosticDescriptor, DiagnosticDescriptor> AtEnd = AllRules.ToDictionary(rule => rule, TagForEnd);
 
@@ -67,6 +67,8 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                         member.Findings.Enqueue((rule, name, place));
                 }
 
+                if (StorageRule.WithComparer(operation) is { } collection)
+                    member.Comparers.Enqueue((collection, operation.Syntax.GetLocation()));
                 if (Rules.MemberOf(operation) is { } used && used.Locations.Any(place => place.IsInSource))
                     member.Uses.Enqueue(used);
             }
@@ -101,6 +103,13 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 var severity = SeverityOf(Rules.Mutable, type);
                 context.ReportDiagnostic(Diagnostic.Create(Rules.Mutable, field.Locations[0], severity, null, null, name));
             }
+
+            foreach (var (user, message) in IsTyped(type) ? new StorageRule(type).Findings : [])
+            {
+                var place = (SymbolEqualityComparer.Default.Equals(user.ContainingType, type) ? user : type).Locations[0];
+                var severity = SeverityOf(StorageRule.Lossy, type);
+                context.ReportDiagnostic(Diagnostic.Create(StorageRule.Lossy, place, severity, null, null, message));
+            }
         }
 
         public void Report(CompilationAnalysisContext context)
@@ -108,6 +117,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var seen = new HashSet<Member>();
             foreach (var type in _machines.OrderByDescending(IsTyped))
             {
+                var storage = new StorageRule(type);
                 var open = new Stack<ISymbol>(type.GetMembers());
                 // Each replica runs a command's initializers when it deserializes the command.
                 var commands = type.GetMembers("Apply").OfType<IMethodSymbol>().SelectMany(apply => apply.Parameters);
@@ -117,6 +127,12 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 {
                     if (Of(open.Pop()) is var member && !seen.Add(member))
                         continue;
+                    foreach (var (collection, place) in member.Comparers)
+                    {
+                        if (storage.LostComparerOf(collection) is { } message)
+                            member.Findings.Enqueue((StorageRule.Lossy, message, place));
+                    }
+
                     foreach (var (rule, name, place) in member.Findings)
                         context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, SeverityOf(rule, type), null, null, name));
                     foreach (var used in member.Uses)
@@ -138,13 +154,13 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
         /// <summary>
         /// Programs of released versions must still build with warnings as errors. Data formats 1 and 2 had no analyzer and no typed state
-        /// machines, and format 3 had no <see cref="PlatformRules"/>. The package exempts those rules, but a project reference does not.
+        /// machines, and format 3 had only <see cref="Rules"/>. The package exempts the later rules, but a project reference does not.
         /// </summary>
         private DiagnosticSeverity SeverityOf(DiagnosticDescriptor rule, INamedTypeSymbol type)
         {
             var wouldBeError = options.GeneralDiagnosticOption == ReportDiagnostic.Error
                 && !options.SpecificDiagnosticOptions.ContainsKey(rule.Id);
-            return !IsTyped(type) || (wouldBeError && PlatformRules.All.Contains(rule))
+            return !IsTyped(type) || (wouldBeError && !Rules.All.Contains(rule))
                 ? DiagnosticSeverity.Info
                 : DiagnosticSeverity.Warning;
         }
@@ -157,6 +173,8 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private sealed class Member
     {
         public ConcurrentQueue<(DiagnosticDescriptor Rule, string Name, Location Place)> Findings { get; } = new();
+
+        public ConcurrentQueue<(ITypeSymbol Collection, Location Place)> Comparers { get; } = new();
 
         public ConcurrentQueue<ISymbol> Uses { get; } = new();
     }

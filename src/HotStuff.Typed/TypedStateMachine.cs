@@ -47,6 +47,7 @@ public abstract partial class TypedStateMachine
     protected TypedStateMachine()
     {
         State = new CommandStore(_store);
+        Writes = new WriteCheck(this);
         _responses = new StoredResponses(_store);
         Declarations = new Declarations(this);
         _changes = new ChangeEncoding(Declarations);
@@ -72,6 +73,8 @@ public abstract partial class TypedStateMachine
     internal CommandStore State { get; }
 
     internal Declarations Declarations { get; }
+
+    internal WriteCheck Writes { get; }
 
     internal int RulesVersion => Math.Max(1, _clock.Version);
 
@@ -271,6 +274,7 @@ public abstract partial class TypedStateMachine
         var call = Envelope.Call(command, RulesVersion, IsFormat2);
         if (call.Length > MaxResponseBytes)
             throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxResponseBytes}.");
+        Writes.Check(command, Envelope.JsonOf(call), StoredType.Of(command.GetType(), JsonRules));
         if (TryRead(call, isQuery: false) is null)
             throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
         // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.

@@ -8,9 +8,11 @@ namespace HotStuff.Typed;
 /// <summary>Converts the types that System.Text.Json would read differently in two binaries, or on two machines.</summary>
 internal sealed class ValueConverters(int version) : JsonConverterFactory
 {
-    public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum || typeToConvert == typeof(ImmutableSortedSet<string>)
-        || (typeToConvert.IsGenericType && typeToConvert.GetGenericTypeDefinition() == typeof(ImmutableSortedDictionary<,>)
-            && typeToConvert.GenericTypeArguments[0] == typeof(string));
+    public static bool SortsOrdinally(Type type) => type == typeof(ImmutableSortedSet<string>)
+        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableSortedDictionary<,>)
+            && type.GenericTypeArguments[0] == typeof(string));
+
+    public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum || SortsOrdinally(typeToConvert);
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => (JsonConverter)(
         typeToConvert.IsEnum ? Activator.CreateInstance(typeof(Names<>).MakeGenericType(typeToConvert), version)!

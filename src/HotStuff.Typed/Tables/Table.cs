@@ -32,6 +32,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private readonly StoredIndex[] _indexes;
     private TypedStateMachine? _owner;
     private JsonTypeInfo<TRow>? _json;
+    private StoredType? _stored;
     private JsonRules _jsonRules;
     private int _since;
 
@@ -87,19 +88,22 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         get
         {
             if (Owner.JsonRules is var rules && rules != _jsonRules)
-                (_json, _jsonRules) = (JsonIn(rules), rules);
+                (_json, _stored, _jsonRules) = (JsonIn(rules), StoredType.Of(typeof(TRow), rules), rules);
             return _json!;
         }
     }
 
     /// <summary>Gets a row, or adds or replaces it.</summary>
     /// <exception cref="KeyNotFoundException">The row to get is absent.</exception>
+    /// <exception cref="InvalidOperationException">From typed format 4, the row to set would not be read back the same.</exception>
     public TRow this[TKey key]
     {
         get => TryGetValue(key, out var row) ? row : throw new KeyNotFoundException($"The table {_name} has no row {key}.");
         set
         {
-            var row = TypedJson.Write(value, Json, Owner.IsFormat2);
+            object? boxed = value;
+            var row = TypedJson.Write(boxed, Json, Owner.IsFormat2);
+            Owner.Writes.Check(boxed, row, _stored!);
             var bytes = BytesOf(key);
             if (bytes.Length > IStateStore.MaxKeyBytes && Owner.IsFormat2)
             {
@@ -215,7 +219,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     private TRow RowOf(byte[] json) => JsonSerializer.Deserialize(json, Json)!;
 
-    // A constructor can reject a row that a with expression has written. No index has such a row, and it must not stop the replicas.
+    // A constructor can reject a row of an earlier version or format. No index has such a row, and it must not stop the replicas.
     private static object? ReadableRowOf(byte[]? json, JsonTypeInfo<TRow> type)
     {
         try

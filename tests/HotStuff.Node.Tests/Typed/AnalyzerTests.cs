@@ -170,6 +170,41 @@ public sealed class AnalyzerTests
     public async Task Rows_that_can_change_in_place_are_found(string row, string rule) =>
         Assert.Equal(rule, await FindAsync($"{row} class Machine : TypedStateMachine {{ readonly Table<int, Row> _rows = new(\"a\"); }}"));
 
+    [Theory]
+    [InlineData("record Row(System.Collections.ObjectModel.ReadOnlyCollection<int> Items);", "Row.Items cannot")]
+    [InlineData("record Row(ImmutableArray<Part> Parts); record Part(ArraySegment<byte>? Bytes);", "Part.Bytes cannot")]
+    [InlineData("record Row(ILookup<int, int> Groups);", "Row.Groups cannot")]
+    [InlineData("record Row(int Size) : System.Collections.IEnumerable { public System.Collections.IEnumerator GetEnumerator() => null; }", "A row of _rows cannot")]
+    [InlineData("record Row(ImmutableSortedSet<Stamped> Set);", "Row.Set cannot be sorted")]
+    [InlineData("class Row(int amount) { public int Cents { get; init; } = amount; }", "parameter amount")]
+    [InlineData("class Row : List<int> { public int Owner { get; init; } }", "Row.Owner would be lost")]
+    [InlineData("record Row([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Tries = 3);", "Row.Tries is not")]
+    [InlineData("record Row { [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string Note { get; init; } = \"a\"; }", "Row.Note is not")]
+    [InlineData("[JsonDerivedType(typeof(Dot))] record Row; record Dot : Row;", "Dot would be read back as Row")]
+    [InlineData("record Row(ImmutableSortedSet<int> Bids);", "Row.Bids would lose this comparer")]
+    [InlineData("record Row; partial class Machine { public ArraySegment<int> Query(Row row) => default; }", "The result of Row cannot")]
+    [InlineData("record Row(ImmutableSortedSet<int> Bids) { public ImmutableSortedSet<int> Bids { get; } = Bids.WithComparer(Machine.Order); }", null)]
+    [InlineData("record Row(ImmutableSortedSet<string> A, ImmutableSortedDictionary<DayOfWeek, Row> B, IReadOnlyList<byte[]> C, Queue<Guid?> D) { public ArraySegment<int> E => default; }", null)]
+    [InlineData("record Row(TablePage<TimerId> Page, Nothing None, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Tries = 0);", null)]
+    public async Task Members_that_would_not_be_read_back_the_same_are_named(string row, string? message)
+    {
+        var source = $$"""
+            using System.Text.Json.Serialization;
+            {{row}}
+            partial class Machine : TypedStateMachine
+            {
+                public static readonly Comparer<int> Order = Comparer<int>.Create((a, b) => b - a);
+                readonly Table<int, Row> _rows = new("a");
+                object Run() => (ImmutableSortedSet.Create<int>(Order), ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
+            }
+            """;
+
+        var found = (await Analyze(source, Library).GetAllDiagnosticsAsync()).RemoveAll(one => one.Id == "HS0005");
+
+        Assert.Equal(message is null ? "" : "HS0013", Describe(found));
+        Assert.Contains(message ?? "", string.Join('\n', found), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_state_machine_of_bytes_gets_suggestions_only() => Assert.Equal(
         "HS0001 Info", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));

@@ -141,8 +141,9 @@ public sealed class IndexTests
     [Fact]
     public async Task An_index_has_the_key_of_the_row_as_it_is_stored()
     {
-        // JSON cannot hold half of a surrogate pair.
+        // JSON cannot hold half of a surrogate pair. Typed format 4 rejects such a row.
         using var register = new Register(Mail);
+        register.Chain.TypedFormat = 3;
         await register.RunAsync(people => people[1] = new Person("a\ud83d"));
 
         await register.RunAsync(people => Assert.Single(people.By(Mail).EqualTo(people[1].Mail!)));
@@ -210,10 +211,10 @@ public sealed class IndexTests
     public async Task A_row_that_cannot_be_read_does_not_stop_the_version_of_an_index_and_can_be_removed()
     {
         Action<Table<int, Label>> work = labels => labels[1] = labels[2] = new Label("a") with { Text = "" };
-        await using var chain = new InMemoryClient(new Labels(labels => work(labels)));
+        await using var chain = new InMemoryClient(new Labels(labels => work(labels))) { TypedFormat = 3 };
         await new TypedClient(chain).SendAsync(new Do());
 
-        chain.Version = 2;
+        (chain.Version, chain.TypedFormat) = (2, 4);
         work = labels =>
         {
             Assert.Empty(labels.By(Labels.ByText));

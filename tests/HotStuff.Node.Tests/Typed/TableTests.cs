@@ -61,7 +61,7 @@ public sealed class TableTests
     [Fact]
     public async Task Nulls_and_sorted_strings_round_trip()
     {
-        var row = new Notes(null, ImmutableSortedDictionary.Create<string, int>(StringComparer.OrdinalIgnoreCase).Add("a", 1).Add("B", 2), null);
+        var row = new Notes(null, ImmutableSortedDictionary.Create<string, int>(Comparer<string>.Default).Add("a", 1).Add("B", 2), null);
         var client = new OneTable<int, Notes>(rows =>
         {
             rows[1] = row;

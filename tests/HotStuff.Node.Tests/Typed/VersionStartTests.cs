@@ -108,7 +108,7 @@ public sealed class VersionStartTests
     [InlineData(4, "2 index inverse indexed 0", "2 index name indexed 2000", "2 read indexed -1", "2 read migrated -1")]
     public void Typed_format_4_lists_the_rows_that_a_new_version_cannot_read_or_index(int format, params string[] expected)
     {
-        var chain = new ClubChain(new Sizes(), format);
+        var chain = new ClubChain(new Sizes(), format: 3);
         foreach (var size in (int[])[-1, 0, 1, 2, 2000])
             chain.Send(new Store(size));
         chain.Enter(version: 2, format);

@@ -184,7 +184,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         Assert.Contains("Acme.Sales.Tests.dll", output, StringComparison.Ordinal);
         Assert.Contains("warning HS0002", output, StringComparison.Ordinal);
         var exempt = await shell.RunAsync("dotnet", "msbuild", "Acme.Sales/Acme.Sales", "-getProperty:MSBuildWarningsNotAsErrors");
-        Assert.Contains("HS0006;HS0007;HS0008;HS0009;HS0010;HS0011;HS0012", exempt, StringComparison.Ordinal);
+        Assert.Contains("HS0006;HS0007;HS0008;HS0009;HS0010;HS0011;HS0012;HS0013", exempt, StringComparison.Ordinal);
         Assert.Contains($"--version {folder.Version} ", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Dockerfile"), StringComparison.Ordinal);
         AssertIsTuned($"{folder.UserFolder}/Acme.Sales/Acme.Sales", "Acme.Sales");
     }
