@@ -19,9 +19,11 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     private const int MaxLongReads = 4;
 
     private readonly ClusterConnection _connection;
+    private readonly bool _expectsKeyValueStore;
     private readonly SemaphoreSlim _longReads = new(MaxLongReads);
 
-    private HotStuffClient(ClusterConnection connection) => _connection = connection;
+    private HotStuffClient(ClusterConnection connection, bool expectsKeyValueStore) =>
+        (_connection, _expectsKeyValueStore) = (connection, expectsKeyValueStore);
 
     /// <summary>
     /// The current session id. It can change with the first command after an idle period, and after
@@ -71,7 +73,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         try
         {
             await connection.BeginAsync(cancellation);
-            return new HotStuffClient(connection);
+            return new HotStuffClient(connection, options.ExpectsKeyValueStore);
         }
         catch
         {
@@ -260,6 +262,9 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
                 if (await TryReadAsync(command, attempt == MaxReads, cancellation) is { } later)
                     return later;
             }
+
+            if (await TryReadLargeValueAsync(command, cancellation) is { } large)
+                return large;
         }
         catch (HotStuffClientException failure) when (!failure.MayHaveRun)
         {
@@ -382,6 +387,20 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
             // The client has begun a new session.
             return null;
         }
+    }
+
+    /// <summary>
+    /// A value of the key-value store can exceed a block's budget for results, but always fits the response to a query. A query that
+    /// follows an empty command is linearizable too, because it sees at least that command's block.
+    /// </summary>
+    private async Task<CommandResult?> TryReadLargeValueAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        var isKeyValue = _connection.Epochs.Latest.Limits.StateMachine is { } name ? name == MachineNames.KeyValue : _expectsKeyValueStore;
+        return isKeyValue && _connection.Format.HasQueryHeights
+            && command.Span is [(byte)KeyValueOperation.Get or (byte)KeyValueOperation.Scan, ..]
+            && await TryReadAsync(KeyValueCommand.Noop([]), isLast: true, cancellation) is { } ordered
+            ? ordered with { Result = (await QueryAsync(command, cancellation)).Result }
+            : null;
     }
 
     /// <summary>Ends the session. Commands in flight fail with <see cref="ClientFailure.Closed"/>.</summary>

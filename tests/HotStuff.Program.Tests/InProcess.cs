@@ -27,6 +27,7 @@ internal static class InProcess
         Console.SetOut(new CapturedText(Output, Console.Out));
         Console.SetError(new CapturedText(Errors, Console.Error));
         Terminal.OpenRawOutput = () => new CapturedBytes();
+        Terminal.OpenOutputPipe = () => null;
     }
 
     private sealed class CapturedText(AsyncLocal<StringWriter?> own, TextWriter others) : TextWriter

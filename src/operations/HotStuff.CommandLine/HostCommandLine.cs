@@ -18,7 +18,10 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     {
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = new ArgumentFiles().TryReplace };
         var asked = commands.Where(command => arguments is [var first, ..] && command.Name == first).ToArray();
-        return Create(asked.Length > 0 ? asked : commands).Parse(arguments, configuration);
+        var root = Create(asked.Length > 0 ? asked : commands);
+        return root.Subcommands.OfType<KvCommand>().Any()
+            ? ValueArgument.Parse(arguments, words => root.Parse(words, configuration))
+            : root.Parse(arguments, configuration);
     }
 
     public async Task<int> RunAsync(string[] arguments)
@@ -138,6 +141,8 @@ internal sealed class Interruption : IDisposable
 /// <summary>Expands response files: <c>@FILE</c> stands for the file's arguments, <c>@@TEXT</c> for the literal <c>@TEXT</c>.</summary>
 internal sealed class ArgumentFiles
 {
+    // A command line may be parsed several times, but a pipe can be read only once.
+    private readonly Dictionary<string, byte[]> _files = new(StringComparer.Ordinal);
     private string? _literal;
 
     /// <summary>Expands an argument, given without its leading @.</summary>
@@ -158,9 +163,11 @@ internal sealed class ArgumentFiles
             return true;
         }
 
+        var isNew = !_files.TryGetValue(word, out var content);
         try
         {
-            replacement = [.. Words(TextEncoding.Read(File.ReadAllBytes(word)))];
+            _files[word] = content ??= File.ReadAllBytes(word);
+            replacement = [.. Words(TextEncoding.Read(content))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -174,7 +181,7 @@ internal sealed class ArgumentFiles
         }
 
         // An interactive user may not have meant a file.
-        if (!Console.IsErrorRedirected)
+        if (isNew && !Console.IsErrorRedirected)
             Console.Error.WriteLine($"hotstuff: '@{word}' took arguments from the file {word}; for the text itself write '@@{word}'");
         return true;
     }

@@ -37,6 +37,27 @@ public sealed class RealNodeTests
 
     [Fact]
     [Trait("Run", "long")]
+    public async Task The_largest_value_that_any_chain_accepts_can_be_read()
+    {
+        var limits = ChainOptions.Default.Limits with { MaxBlockBytes = 16 << 20, StateMachine = "kv" };
+        limits = limits with { MaxCommandBytes = limits.MaxBlockBytes - limits.SegmentOverhead - Consensus.Varint.MaxSize };
+        var (genesis, keys) = KeyGenerator.Create("single", 1, new() { Limits = limits }, PortPlan.From(FreePorts.BasePort(1)).Local);
+        using var signer = keys[0].CreateSigner();
+        const string Settings = "hotstuff { log-level = off, durability = memory, ops.enabled = off }";
+        var settings = NodeSettings.From(ConfigurationFactory.ParseString(Settings).WithFallback(NodeConfiguration.Reference));
+        await using var node = await ReplicaNode.StartAsync(settings, genesis, signer, new KeyValueStore(), []);
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis });
+        var value = new byte[limits.MaxCommandBytes - KeyValueCommand.Put("k"u8, []).Length];
+        await client.SubmitAsync(KeyValueCommand.Put("k"u8, value));
+
+        var get = KeyValueResult.TryRead((await client.ReadAsync(KeyValueCommand.Get("k"u8))).Result)!;
+        var scan = KeyValueResult.TryRead((await client.ReadAsync(KeyValueCommand.ScanPrefix("k"u8, 1))).Result)!;
+
+        Assert.Equal((value.Length, value.Length), (get.Value.Length, scan.Entries[0].Value.Length));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
     public async Task A_caller_with_a_receipt_need_not_trust_the_node()
     {
         var (genesis, keys) = KeyGenerator.Create(

@@ -56,6 +56,33 @@ public sealed class ArgumentFileTests : IDisposable
     [Fact]
     public async Task An_unreadable_argument_file_is_reported_with_how_to_escape_the_at_sign() => Assert.Equal(
         "hotstuff: '@alice' takes arguments from the file alice, which cannot be read; for the text itself write '@@alice'",
+        (await Tool.RunAsync("kv", "put", "@alice", "owner")).FailedWith(2));
+
+    [Theory]
+    [InlineData("put k @value", "\"a\" b\n")]
+    [InlineData("put @options k @value", "\"a\" b\n")]
+    [InlineData("put k @options @value", "\"a\" b\n")]
+    [InlineData("put k @value @options", "\"a\" b\n")]
+    [InlineData("put - @value", "\"a\" b\n")]
+    [InlineData("cas k @value @value", "\"a\" b\n")]
+    [InlineData("cas k @value", "b")]
+    [InlineData("put k @options v", "v")]
+    [InlineData("put - -- -", "-")]
+    public void Only_a_file_that_stands_for_a_value_is_not_split(string line, string expected)
+    {
+        File.WriteAllText(_directory.File("value"), "\"a\" b\n");
+        File.WriteAllText(_directory.File("options"), "--dir local\n");
+
+        var parsed = Program.CommandLine.Parse(["kv", .. line.Split(' ').Select(word => word[0] == '@' ? $"@{_directory.File(word[1..])}" : word)]);
+
+        Assert.Empty(parsed.Errors);
+        var value = (ValueArgument)parsed.CommandResult.Command.Arguments[^1];
+        Assert.Equal(expected, value.ReadFile(parsed, 100) is { } file ? Encoding.UTF8.GetString(file) : parsed.GetValue(value));
+    }
+
+    [Fact]
+    public async Task A_missing_file_for_a_value_is_reported_with_how_to_escape_the_at_sign() => Assert.Equal(
+        "hotstuff: VALUE comes from alice, which cannot be read: there is no such file; for the text itself write '@@alice'",
         (await Tool.RunAsync("kv", "put", "owner", "@alice")).FailedWith(2));
 
     [Fact]

@@ -33,8 +33,9 @@ internal sealed partial class KvCommand
                 : WatchPosition.TryParse(text)
                     ?? throw ProblemException.Usage($"--after is '{text}'; allowed: a height, 0 or more, or a position from --positions");
             var prefix = _parent.Key(arguments, _prefix, min: 0);
-            var output = new Output(arguments.GetValue(_parent._hex), arguments.GetValue(_positions));
-            var options = _parent._credentials.Read(_parent._replicas, arguments);
+            using var pipe = Terminal.OpenOutputPipe();
+            var output = new Output(pipe, arguments.GetValue(_parent._hex), arguments.GetValue(_positions));
+            var options = _parent._credentials.Read(_parent._replicas, arguments) with { ExpectsKeyValueStore = true };
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var start = after ?? new(ChangePlace.EndOf(await KeyValueWatch.NowAsync(client, prefix, cancellationToken)), History: 0);
             Console.Error.WriteLine($"hotstuff: watching after {(start.Place.Position == int.MaxValue ? "height" : "position")} {start}");
@@ -58,6 +59,7 @@ internal sealed partial class KvCommand
             var watch = new KeyValueWatch(client, prefix, position);
             for (var left = count; left > 0;)
             {
+                output.RequireReader();
                 var changes = await watch.NextAsync(cancellation);
                 if (changes is null)
                 {
@@ -95,15 +97,35 @@ internal sealed partial class KvCommand
         }
 
         /// <summary>Prints each change as one line, whatever bytes it contains.</summary>
-        private sealed class Output(bool isHex, bool hasPositions)
+        private sealed class Output(Pipe? pipe, bool isHex, bool hasPositions)
         {
+            /// <summary>Ends a watch whose reader has exited, even if no further change comes.</summary>
+            public void RequireReader()
+            {
+                if (pipe is { IsBroken: true })
+                    throw new ProblemException("standard output: its reader has closed it");
+            }
+
             public void Print(long height, WatchPosition position, byte[] key, byte[]? value) =>
                 Line(height, position, value is null ? $"delete\t{Text(key)}" : $"put\t{Text(key)}\t{Text(value)}");
 
             public void PrintReset(long height, WatchPosition position) => Line(height, position, "reset");
 
-            private void Line(long height, WatchPosition position, string rest) =>
-                Console.Out.WriteLine(hasPositions ? $"{position}\t{rest}" : $"{height}\t{rest}");
+            private void Line(long height, WatchPosition position, string rest)
+            {
+                var line = hasPositions ? $"{position}\t{rest}" : $"{height}\t{rest}";
+                try
+                {
+                    if (pipe is null)
+                        Console.Out.WriteLine(line);
+                    else
+                        pipe.Write(StandardStreams.Utf8.GetBytes(line + Environment.NewLine));
+                }
+                catch (IOException problem)
+                {
+                    throw new ProblemException($"standard output: cannot write: {problem.Message}", problem);
+                }
+            }
 
             private string Text(byte[] bytes) => isHex ? Convert.ToHexStringLower(bytes) : Printable.Of(bytes);
         }

@@ -30,11 +30,12 @@ internal sealed partial class KvCommand : HostCommand
         86400);
     private readonly Option<bool> _hex = NewOption.Flag(
         "--hex", "Accepts and prints keys and values in hexadecimal, for data that is not UTF-8");
+    private readonly Option<bool> _raw = NewOption.Flag("--raw", "Adds no line end, so that a file or pipe gets exactly the value");
     private readonly Option<string> _read = NewOption.Choice("--read", "The read consistency", "linearizable", "linearizable", "stale");
 
     public KvCommand()
         : base("kv", "Reads and writes the key-value store of a running cluster. "
-            + "@FILE reads arguments from a file, @@TEXT is the literal @TEXT, and -- ends the options.")
+            + "@FILE reads a value or other arguments from a file, @@TEXT is the literal @TEXT, and -- ends the options.")
     {
         _replicas.AddTo(this);
         Add([.. _credentials.All, _json, _receipt, _since, _hex]);
@@ -42,8 +43,8 @@ internal sealed partial class KvCommand : HostCommand
             option.Recursive = true;
 
         var key = new Argument<string>("KEY") { Description = "The key, as UTF-8" };
-        var value = new Argument<string>("VALUE") { Description = "The value, as UTF-8" };
-        var expected = new Argument<string>("EXPECTED") { Description = "The expected current value" };
+        var value = new ValueArgument("VALUE") { Description = "The value: UTF-8 text, @FILE for a file's bytes, or - for standard input" };
+        var expected = new ValueArgument("EXPECTED") { Description = "The expected current value, in the same forms as VALUE" };
         var delta = new Argument<long>("DELTA") { Description = "The amount to add", DefaultValueFactory = _ => 1, CustomParser = Delta };
         var prefix = new Argument<string>("PREFIX") { Description = "The key prefix", DefaultValueFactory = _ => "" };
         var limit = NewOption.Integer(
@@ -51,7 +52,8 @@ internal sealed partial class KvCommand : HostCommand
 
         var from = NewOption.OptionalText("--from", "The first key to print", "KEY");
 
-        Add(new Operation(this, "get", "Prints a key's value.", [key], [_read, _proof, _wait], a => KeyValueCommand.Get(Key(a, key))));
+        Add(new Operation(this, "get", "Prints a key's value.", [key], [_read, _raw, _proof, _wait],
+            a => KeyValueCommand.Get(Key(a, key))));
         Add(new Operation(this, "put", "Sets a key's value.", [key, value], [], a => KeyValueCommand.Put(Key(a, key), Bytes(a, value))));
         Add(new Operation(this, "delete", "Removes a key.", [key], [], a => KeyValueCommand.Delete(Key(a, key))));
         Add(new Operation(this, "cas", "Compare-and-swap: sets a key's value if it currently equals EXPECTED.", [key, expected, value], [],
@@ -68,6 +70,7 @@ internal sealed partial class KvCommand : HostCommand
     [
         "hotstuff kv put greeting hello",
         "hotstuff kv get greeting --read stale",
+        "hotstuff kv put settings @settings.json",
         "hotstuff kv incr visits 1",
         "hotstuff kv scan gre --from greeting --limit 10",
         "hotstuff kv watch orders/ --count 10",
@@ -93,8 +96,20 @@ internal sealed partial class KvCommand : HostCommand
             : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed: {min} to {KeyValueCommand.MaxKeyBytes}");
     }
 
-    private byte[] Bytes(ParseResult arguments, Argument<string> argument) =>
-        Bytes(arguments, argument.Name, arguments.GetRequiredValue(argument));
+    private byte[] Bytes(ParseResult arguments, ValueArgument argument)
+    {
+        var isHex = arguments.GetValue(_hex);
+        if (argument.ReadFile(arguments, IStateStore.MaxValueBytes * (isHex ? 2 : 1)) is not { } file)
+            return Bytes(arguments, argument.Name, arguments.GetRequiredValue(argument));
+        try
+        {
+            return isHex ? Convert.FromHexString(TextEncoding.Read(file).Trim()) : file;
+        }
+        catch (FormatException)
+        {
+            throw ProblemException.Usage($"the input for {argument.Name} is not hexadecimal; without --hex, it is stored as it is");
+        }
+    }
 
     private byte[] Bytes(ParseResult arguments, string name, string text) =>
         arguments.GetValue(_hex) ? FromHex(name, text) : Encoding.UTF8.GetBytes(text);
@@ -151,14 +166,16 @@ internal sealed partial class KvCommand : HostCommand
                 throw ProblemException.Usage("--wait can only be used with --proof");
             if (arguments.IsGiven(_parent._since) && (ProofFile(arguments) ?? arguments.GetValue(_parent._receipt)) is null)
                 throw ProblemException.Usage("--since-epoch can only be used with --receipt or --proof");
-            var command = _command(arguments);
-            var options = _parent._credentials.Read(_parent._replicas, arguments);
+            // A read of standard input cannot be cancelled, so an interruption abandons it.
+            var command = await Task.Run(() => _command(arguments), cancellationToken).WaitAsync(cancellationToken);
+            var options = _parent._credentials.Read(_parent._replicas, arguments) with { ExpectsKeyValueStore = true };
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var result = await AskAllAsync(client, command, arguments, cancellationToken);
 
             var isHex = arguments.GetValue(_parent._hex);
             await JsonReport.WriteAsync(arguments.GetValue(_parent._json), Report(result, isHex), cancellationToken);
-            Print(result, isHex, hasReceipt: arguments.GetValue(_parent._receipt) is not null);
+            var isRaw = Options.Contains(_parent._raw) && arguments.GetValue(_parent._raw);
+            Print(result, isHex, isRaw, hasReceipt: arguments.GetValue(_parent._receipt) is not null);
             return Problem(result, isHex) is { } problem ? throw new ProblemException(problem) : ExitCode.Ok;
         }
 
@@ -251,11 +268,11 @@ internal sealed partial class KvCommand : HostCommand
                 : Printable.Of(bytes.Span, keepsLines: true);
         }
 
-        private static void Print(KeyValueResult result, bool isHex, bool hasReceipt)
+        private static void Print(KeyValueResult result, bool isHex, bool isRaw, bool hasReceipt)
         {
             using var output = Terminal.OpenRawOutput();
             var encoding = Console.Out.Encoding;
-            var (tab, end) = (encoding.GetBytes("\t"), encoding.GetBytes(Environment.NewLine));
+            var (tab, end) = (encoding.GetBytes("\t"), encoding.GetBytes(isRaw ? "" : Environment.NewLine));
             if (result.Status == KeyValueStatus.Ok)
                 output.Write([.. encoding.GetBytes("ok"), .. end]);
             if (result.Status == KeyValueStatus.Value)

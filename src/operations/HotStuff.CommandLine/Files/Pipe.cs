@@ -15,6 +15,7 @@ internal sealed partial class Pipe(FileStream file) : IDisposable
     private const int GetFlags = 1;
     private const short Readable = 1;
     private const short Writable = 4;
+    private const short ErrorOrHangUp = 8 | 16;
     private const int WindowsCharacterDevice = 2;
 
     private static readonly int WouldBlock = OperatingSystem.IsMacOS() ? 35 : 11;
@@ -22,6 +23,18 @@ internal sealed partial class Pipe(FileStream file) : IDisposable
     private readonly SafeFileHandle _handle = file.SafeFileHandle;
 
     public bool IsTerminal => OperatingSystem.IsWindows() ? GetFileType(_handle) == WindowsCharacterDevice : IsTty(_handle) == 1;
+
+    /// <summary>Whether the reader has closed its end. On Windows, only a write shows that.</summary>
+    public bool IsBroken
+    {
+        get
+        {
+            if (OperatingSystem.IsWindows())
+                return false;
+            var request = new PollRequest((int)_handle.DangerousGetHandle(), Writable, Returned: 0);
+            return Poll(ref request, count: 1, timeout: 0) > 0 && (request.Returned & ErrorOrHangUp) != 0;
+        }
+    }
 
     /// <summary>The inherited descriptor that a path stands for, or null. Another process would find a different file there.</summary>
     public static int? DescriptorOf(string path, FileAccess access) => path.Split('/') switch

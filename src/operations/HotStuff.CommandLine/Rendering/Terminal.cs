@@ -15,6 +15,9 @@ internal static class Terminal
     /// <summary>Opens standard output for bytes. It can be replaced, because <see cref="Console.SetOut"/> redirects only text.</summary>
     public static Func<Stream> OpenRawOutput { get; set; } = Console.OpenStandardOutput;
 
+    /// <summary>Opens redirected standard output so that a closed pipe is noticed; null for a terminal. It can be replaced too.</summary>
+    public static Func<Pipe?> OpenOutputPipe { get; set; } = () => Console.IsOutputRedirected ? Pipe.Open("-", FileAccess.Write) : null;
+
     /// <summary>Whether lines can be redrawn.</summary>
     public static bool IsLive => Output.Profile.Capabilities.Interactive && Output.Profile.Capabilities.Ansi && !Console.IsOutputRedirected;
 

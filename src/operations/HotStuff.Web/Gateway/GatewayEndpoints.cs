@@ -36,6 +36,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         {
             Genesis = node.Genesis,
             Credentials = credentials,
+            ExpectsKeyValueStore = true,
             ConnectTimeout = TimeSpan.FromSeconds(5),
             OverallTimeout = TimeSpan.FromSeconds(15),
         };

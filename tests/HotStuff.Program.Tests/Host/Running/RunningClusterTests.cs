@@ -30,6 +30,46 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
+    public async Task A_file_and_standard_input_are_stored_byte_for_byte()
+    {
+        using var directory = new TemporaryDirectory();
+        byte[] value = [0xff, 0xfe, 0, .. "\"a\" b\r\n"u8];
+        await File.WriteAllBytesAsync(directory.File("value"), value);
+        await File.WriteAllTextAsync(directory.File("digits"), "fffe\n");
+
+        Assert.Equal((0, 2), (await PutAsync(value), await PutAsync([])));
+        Assert.Equal(Convert.ToHexStringLower(value), await GetAsync());
+        (await cluster.RunAsync("kv", "cas", "~", $"@{directory.File("value")}", $"@{directory.File("digits")}")).Succeeded();
+        Assert.Equal("666666650a", await GetAsync());
+        (await cluster.RunAsync("kv", "put", "--hex", "7e", $"@{directory.File("digits")}")).Succeeded();
+        Assert.Equal("fffe", await GetAsync());
+
+        async Task<string> GetAsync() => (await cluster.RunAsync("kv", "get", "--hex", "--raw", "7e")).Succeeded();
+
+        async Task<int> PutAsync(byte[] input)
+        {
+            using var put = HotStuffProcess.Start("kv", "put", "~", "-", "--dir", cluster.Path);
+            await put.StandardInput.BaseStream.WriteAsync(input);
+            put.StandardInput.Close();
+            await put.WaitForExitAsync().Soon();
+            return put.ExitCode;
+        }
+    }
+
+    [PlatformFact(Needs.Linux)]
+    public async Task A_watch_exits_with_its_reader_even_if_nothing_changes()
+    {
+        using var watch = HotStuffProcess.Start("kv", "watch", "unread/", "--dir", cluster.Path);
+        await watch.StandardError.ReadLineAsync().Soon();
+        (await cluster.RunAsync("kv", "put", "unread/a", "1")).Succeeded();
+        await watch.StandardOutput.ReadLineAsync().Soon();
+
+        watch.StandardOutput.Close();
+
+        Assert.Equal("hotstuff: standard output: its reader has closed it\n", await watch.StandardError.ReadToEndAsync().Soon());
+    }
+
+    [Fact]
     public async Task A_watch_resumes_after_a_position_and_rejects_one_of_another_history()
     {
         (await cluster.RunAsync("kv", "put", "resume/a", "1")).Succeeded();
