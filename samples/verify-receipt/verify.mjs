@@ -274,8 +274,15 @@ function checkSignedValue(chain, epoch, proof) {
   return `key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`;
 }
 
+// Windows tools add a byte order mark, which the decoder removes, and may write UTF-16.
+function readJson(file) {
+  const content = readFileSync(file);
+  if (content[0] === 0xfe) content.swap16();
+  return JSON.parse(new TextDecoder(content[0] === 0xff ? 'utf-16le' : 'utf-8').decode(content));
+}
+
 try {
-  const [proof, genesis] = process.argv.slice(2, 4).map(file => JSON.parse(readFileSync(file, 'utf8')));
+  const [proof, genesis] = process.argv.slice(2, 4).map(file => readJson(file));
   const machine = process.argv[4];
   require([undefined, 'kv', 'typed', 'other'].includes(machine), 'the state machine must be kv, typed or other');
   const chain = chainIdOf(genesis);

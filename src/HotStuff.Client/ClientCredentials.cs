@@ -127,7 +127,7 @@ public static class GrantFile
     /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
     public static ClientGrant Load(string path)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes));
+        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes), FileKind.Grant);
         if (ClientGrant.TryDecode(fields.Bytes("grant")) is not { } grant)
             throw fields.Problem("grant", "something else", "what hotstuff grant writes");
         // The readable fields must match the signed grant, or they would mislead.

@@ -33,7 +33,8 @@ internal static class ProofFile
     }
 
     /// <summary>Returns the kind of proof that a file declares; throws if it declares none.</summary>
-    public static string WhatIn(string file, ReadOnlyMemory<byte> content) => JsonFields.Parse(file, content).Text("proves");
+    public static string WhatIn(string file, ReadOnlyMemory<byte> content) =>
+        JsonFields.Parse(file, content, FileKind.Proof).Text("proves");
 
     public static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
 

@@ -161,7 +161,7 @@ internal static class ReceiptFile
     /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
     public static ReceiptContent Decode(string file, ReadOnlyMemory<byte> content)
     {
-        var fields = JsonFields.Parse(file, content);
+        var fields = JsonFields.Parse(file, content, FileKind.Proof);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
         var batch = fields.OptionalObject("batch");
         var path = batch?.Digests("path", MaxPath);

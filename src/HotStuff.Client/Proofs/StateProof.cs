@@ -113,7 +113,7 @@ internal static class StateProofFile
     /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>
     public static StateProofContent Decode(string file, ReadOnlyMemory<byte> content)
     {
-        var fields = JsonFields.Parse(file, content);
+        var fields = JsonFields.Parse(file, content, FileKind.Proof);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
         var hasTree = fields.Has("entries");
         var proof = new StateProofContent

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Client;
 using HotStuff.Crypto;
@@ -53,6 +54,23 @@ public sealed class RenewCommandTests : IDisposable
 
         (await InProcess.RunAsync([.. renew, "--replaces", before.Owner])).Succeeded();
         Assert.Equal($"{successor}", GrantFile.Load(In(ServiceGrant)).Owner);
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_certificate_whose_validity_has_not_begun_is_reported()
+    {
+        await ProvisionAsync();
+        var key = Directory.GetFiles(Folder, "ca.key", SearchOption.AllDirectories)[0];
+        using var authority = X509Certificate2.CreateFromPemFile(Path.ChangeExtension(key, "pem"), key);
+        using var own = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var early = new CertificateRequest("CN=early", own, HashAlgorithmName.SHA256)
+            .Create(authority, DateTimeOffset.UtcNow.AddDays(5), DateTimeOffset.UtcNow.AddDays(9), [1]);
+        await File.WriteAllTextAsync(In("early.pem"), early.ExportCertificatePem());
+
+        var result = await InProcess.RunAsync("renew", Folder, "--days", "2");
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("it is not valid before", result.Output + result.Error, StringComparison.Ordinal);
     }
 
     [PlatformFact(Needs.Ecdsa)]

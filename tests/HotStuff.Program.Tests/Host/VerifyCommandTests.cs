@@ -114,6 +114,9 @@ public sealed class VerifyCommandTests
         using var signer = keys[0].CreateSigner();
         ReceiptOf(genesis, signer, Command(1, "Pay", "{}"), [1, .. "Low"u8]).Save(files[0]);
         genesis.Save(files[1]);
+        // Windows tools add byte order marks.
+        await File.WriteAllTextAsync(files[0], await File.ReadAllTextAsync(files[0]), Encoding.UTF8);
+        await File.WriteAllTextAsync(files[1], await File.ReadAllTextAsync(files[1]), Encoding.Unicode);
 
         var verified = await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", files);
 

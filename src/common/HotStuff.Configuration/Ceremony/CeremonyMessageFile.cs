@@ -23,7 +23,8 @@ internal static class CeremonyMessageFile
         return json;
     }
 
-    public static CeremonyMessage Decode(string file, ReadOnlyMemory<byte> content) => Decode(JsonFields.Parse(file, content));
+    public static CeremonyMessage Decode(string file, ReadOnlyMemory<byte> content) =>
+        Decode(JsonFields.Parse(file, content, FileKind.CeremonyMessage));
 
     public static CeremonyMessage Decode(JsonFields fields)
     {

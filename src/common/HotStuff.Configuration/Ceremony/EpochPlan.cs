@@ -32,7 +32,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
     /// <summary>Reads and validates a plan; null if the file already has share keys.</summary>
     public static EpochPlan? Load(string path)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, NextEpoch.MaxFileBytes));
+        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, NextEpoch.MaxFileBytes), FileKind.Epoch);
         if (EpochFile.DecodeTerms(fields).Validators.Any(validator => validator.ShareKey.Length > 0))
             return null;
         var plan = Decode(fields);

@@ -43,7 +43,7 @@ internal static class EpochFile
 
     public static NextEpoch Decode(string file, ReadOnlyMemory<byte> content, Func<EpochTerms, EpochConfiguration>? validate = null)
     {
-        var fields = JsonFields.Parse(file, content);
+        var fields = JsonFields.Parse(file, content, FileKind.Epoch);
         var terms = DecodeTerms(fields);
         if (terms.Validators.All(validator => validator.ShareKey.Length == 0))
             throw new ConfigurationProblemException(

@@ -12,6 +12,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
 
     private readonly List<string> _asked = [];
     private bool _mustBePublic;
+    private FileKind? _expected;
 
     public string Json => element.GetRawText();
 
@@ -24,7 +25,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         return fields;
     }
 
-    public static JsonFields Parse(string file, ReadOnlyMemory<byte> json)
+    public static JsonFields Parse(string file, ReadOnlyMemory<byte> json, FileKind? expected = null)
     {
         try
         {
@@ -33,7 +34,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
                 throw new ConfigurationProblemException(
                     $"{file}: the file holds {Describe(document.RootElement)}; allowed: one JSON object");
             ReadAllTexts(json.Span);
-            return new JsonFields(file, "", document.RootElement.Clone()) { _mustBePublic = true };
+            return new JsonFields(file, "", document.RootElement.Clone()) { _mustBePublic = true, _expected = expected };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -42,7 +43,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
     }
 
     public ConfigurationProblemException Problem(string key, string given, string allowed) =>
-        ExposedSecret() ?? ConfigurationProblemException.Of(file, prefix + key, given, allowed);
+        ExposedSecret() ?? OtherKind() ?? ConfigurationProblemException.Of(file, prefix + key, given, allowed);
 
     public int Integer(string key, int min, int max)
     {
@@ -191,8 +192,10 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         _asked.Add(key);
         return element.TryGetProperty(key, out var value)
             ? value
-            : throw ExposedSecret() ?? new ConfigurationProblemException($"{file}: {prefix}{key} is missing");
+            : throw ExposedSecret() ?? OtherKind() ?? new ConfigurationProblemException($"{file}: {prefix}{key} is missing");
     }
+
+    private ConfigurationProblemException? OtherKind() => _expected?.Mismatch(element) is { } found ? new($"{file}: {found}") : null;
 
     private ConfigurationProblemException? ExposedSecret() =>
         _mustBePublic && element.EnumerateObject().Any(property => SecretFiles.IsSecretField(property.Name))

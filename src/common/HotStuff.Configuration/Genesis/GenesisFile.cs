@@ -88,7 +88,7 @@ internal static class GenesisFile
 
     public static Genesis Decode(string file, ReadOnlyMemory<byte> content)
     {
-        var fields = JsonFields.Parse(file, content);
+        var fields = JsonFields.Parse(file, content, FileKind.Genesis);
         var terms = DecodeTerms(fields, Committee.MaxSize - 1);
         var members = fields.Has(Members) ? fields.Objects(Members, 1, Committee.MaxSize) : [];
         if (members.Count > 0 && terms.Validators.All(validator => validator.ShareKey.Length == 0))

@@ -60,7 +60,7 @@ internal sealed class Member
     }
 
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or not what its owner signed.</exception>
-    public static Member Load(string path) => Decode(JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes)));
+    public static Member Load(string path) => Decode(JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes), FileKind.Member));
 
     public static Member Decode(JsonFields fields)
     {

@@ -76,7 +76,13 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
             return new LoginFailure(problem.Message, MayCount: false);
         }
 
-        return pin.Length > 0 ? logIn(pin) : new LoginFailure($"{file} is empty; allowed: the user PIN", MayCount: false);
+        if (Ascii.Trim(pin).GetOffsetAndLength(pin.Length).Length is not (> 0 and var visible))
+            return new LoginFailure($"{file} is empty; allowed: the user PIN", MayCount: false);
+        // A PIN may really have such spaces, so they are neither removed nor rejected.
+        var failure = logIn(pin);
+        return failure is { MayCount: true } && visible < pin.Length
+            ? failure with { Reason = $"{failure.Reason} (the file has white space before or after the PIN, which counts as part of it)" }
+            : failure;
     }
 
     private static bool TryCreate(string marker)

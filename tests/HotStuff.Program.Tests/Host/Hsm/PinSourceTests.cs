@@ -34,6 +34,14 @@ public sealed class PinSourceTests : IDisposable
     }
 
     [Fact]
+    public void A_failed_login_points_out_a_space_after_the_PIN()
+    {
+        Write("right pin \n");
+
+        Assert.Contains("white space before or after", Assert.Throws<HsmException>(() => LogIn(Check)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_crash_during_a_login_counts_as_a_failure()
     {
         Write("mistyped");

@@ -65,7 +65,7 @@ internal sealed class ChainOffer
 
     public static ChainOffer Load(string path)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, Genesis.MaxFileBytes));
+        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, Genesis.MaxFileBytes), FileKind.Offer);
         if (fields.Has("epoch"))
             return EpochPlan.Load(path) is { } plan ? new ChainOffer(plan.Terms, []) : Of(NextEpoch.Load(path));
         var terms = GenesisFile.DecodeTerms(fields, Committee.MaxSize - 1);

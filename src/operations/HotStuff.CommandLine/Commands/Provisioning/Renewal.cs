@@ -54,7 +54,15 @@ internal sealed class Renewal(Genesis genesis, CertificateIssuer? issuer, Client
         using var certificate = ReadCertificate(file);
         if (issuer?.HasIssued(certificate) != true)
             throw new ProblemException("name the key of the certificate authority that issued it with --ca");
-        if (Validity.Of(certificate).Until is var until && until >= _until)
+        var (from, until) = Validity.Of(certificate);
+        // If this machine's clock is behind, a renewal would replace a good certificate with one that expires early.
+        if (from > TimeProvider.System.GetUtcNow() && until >= _until)
+        {
+            throw new ProblemException(
+                $"it is not valid before {Validity.Written(from)}: check the clock, or issue a new one with hotstuff certificate");
+        }
+
+        if (until >= _until)
             return $"already valid until {Validity.Written(until)}";
         ConfigurationFile.Replace(file, Encoding.UTF8.GetBytes(issuer.Renew(certificate, days)));
         return $"valid until {Validity.Written(_until)}";
