@@ -68,6 +68,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             throw ListenProblem.Of("gateway", "host", options.Host, options.Port, cause);
         }
 
+        PortLog.Write(opened.System.Log, "clients", "hotstuff.gateway.host", options.Host, _listener.LocalEndPoints);
         _ = WatchAsync(_listener.Failed, failed);
     }
 

@@ -23,6 +23,7 @@ internal static class NodeStartup
         CancellationToken cancellation)
     {
         CheckSettings(settings, genesis, stateMachine);
+        var transport = ConsensusTransport.Of(settings);
         var next = environment.LoadNextEpoch(settings);
         var (name, machineFile) = (stateMachine.StateMachineName, environment.OpenMachineFile(settings));
         // Before the store is opened, so that the wrong program leaves nothing behind.
@@ -51,6 +52,9 @@ internal static class NodeStartup
             await epochs.LookAheadAsync(
                 () => PeerDiscovery.AskEpochsAsync(settings, epochs.Known.AddTo(genesis), environment.Runtime, cancellation));
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
+            LogSettings(system, settings, transport);
+            var host = settings.Consensus.BindHost ?? epochs.Self.Address.Host;
+            PortLog.Write(system.Log, "replicas", "hotstuff.consensus.bind-host", host, BoundAddresses.Of(system).EndPoints);
             NodeOwners.Set(system, genesis.NamesIn(epochs.Current));
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
@@ -83,6 +87,7 @@ internal static class NodeStartup
 
     private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
     {
+        IgnoredSettings.RequireProtection(settings);
         if (!MachineNames.IsValid(stateMachine.StateMachineName))
             throw new SettingsException($"StateMachineName is '{stateMachine.StateMachineName}'; allowed: {MachineNames.Allowed}");
         if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
@@ -97,6 +102,14 @@ internal static class NodeStartup
             throw SettingsReader.Refused("state.store", "disk", $"memory, because {stateMachine.GetType().Name} is no StoredStateMachine");
         if (settings.State.IsOnDisk && settings.Durability == Durability.Memory)
             throw SettingsReader.Refused("state.store", "disk", "memory, because durability is memory");
+    }
+
+    private static void LogSettings(ActorSystem system, NodeSettings settings, ConsensusTransport transport)
+    {
+        var akka = new AkkaSection(settings.Akka, system.Settings.Config);
+        system.Log.Info("{0}", ChangedSettings.Describe(settings.Source, akka.InEffect));
+        foreach (var line in IgnoredSettings.Warnings(settings).Concat(akka.Warnings).Concat(transport.Warnings(settings)))
+            system.Log.Warning("{0}", line);
     }
 
     /// <summary>Rejects a conflicting consensus address, because peers accept only the one they know.</summary>

@@ -1,6 +1,5 @@
 using System.Collections;
 using Akka.Configuration;
-using Akka.Configuration.Hocon;
 
 namespace HotStuff.Cluster;
 
@@ -155,11 +154,8 @@ public static class NodeConfiguration
             : "; hotstuff settings lists all keys";
     }
 
-    private static IEnumerable<string> KeysOf(Config config) =>
-        config.GetValue(Root) is { } value && value.IsObject() ? Leaves(Root, value.GetObject()) : [];
-
-    private static IEnumerable<string> Leaves(string path, HoconObject node) => node.Items.SelectMany(item =>
-        item.Value.IsObject() ? Leaves($"{path}.{item.Key}", item.Value.GetObject()) : [$"{path}.{item.Key}"]);
+    // A key with a dot inside quotes passes for a known one here, and IgnoredSettings warns of it.
+    private static IEnumerable<string> KeysOf(Config config) => HoconLeaf.In(config, Root).Select(leaf => string.Join('.', leaf.Path));
 }
 
 /// <summary>Detects mistyped names.</summary>

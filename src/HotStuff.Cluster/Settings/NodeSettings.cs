@@ -112,6 +112,9 @@ public sealed record NodeSettings
     /// <summary>The <c>akka</c> section, which overrides settings of the consensus system; may be empty.</summary>
     public required Config Akka { get; init; }
 
+    /// <summary>The configuration from which the settings were read, with the keys that are not settings.</summary>
+    internal Config Source { get; init; } = Config.Empty;
+
     /// <summary>The signer process that has this replica's keys.</summary>
     internal SignerSettings Signer { get; init; } = new(null, null);
 
@@ -226,7 +229,8 @@ public sealed record NodeSettings
         {
             MaxSpansPerSecond = read.Number("traces.max-spans-per-second", 8, 100_000),
         },
-        Akka = AkkaSection(config),
+        Akka = ReadAkka(config),
+        Source = config,
     };
 
     private static string? ReadMovedTo(SettingsReader read)
@@ -310,7 +314,7 @@ public sealed record NodeSettings
             : throw SettingsReader.Refused("view-timeout.max", $"{settings.MaxTimeout.TotalMilliseconds} ms", "at least view-timeout.base");
     }
 
-    private static Config AkkaSection(Config config)
+    private static Config ReadAkka(Config config)
     {
         if (config.GetValue("akka") is not { } section || !section.IsObject())
             return Config.Empty;

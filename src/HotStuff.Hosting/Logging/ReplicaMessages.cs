@@ -75,6 +75,9 @@ internal static partial class ReplicaMessages
     [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
     public static partial void SettingIgnored(this ILogger log, string setting);
 
+    [LoggerMessage(27, LogLevel.Information, "listening for HTTP on {Addresses}")]
+    public static partial void HttpBound(this ILogger log, string addresses);
+
     [LoggerMessage(
         30,
         LogLevel.Warning,

@@ -28,23 +28,20 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
         if (setup.Settings.Http is { Enabled: true } http)
             Probe("http", http.Host, http.Port == 0 ? ports.Http : http.Port);
         if (setup.Files.Commands is { } commands && !OperatorPort.IsOptional(setup))
-            commands.RequireAuthentication(Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port));
+            Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port, choose: commands.Permitted);
         if (setup.Settings.Ops is { Enabled: true } ops)
         {
             var key = ListenProblem.HostKey(ops.Host, ops.BindHost);
             Probe("ops", ops.BindHost ?? ops.Host ?? own.Host, ops.Port == 0 ? ports.Ops : ops.Port, key);
         }
 
-        static IPAddress Probe(string section, string host, int port, string hostKey = "host")
+        static void Probe(string section, string host, int port, string hostKey = "host", Func<IPAddress[], IPAddress[]>? choose = null)
         {
             try
             {
-                var found = IPAddress.TryParse(host, out var parsed) ? [parsed] : Dns.GetHostAddresses(host);
-                // The management cluster's transport prefers IPv4.
-                var address = Array.Find(found, one => section == "ops" && one.AddressFamily == AddressFamily.InterNetwork) ?? found[0];
-                using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                socket.Bind(new IPEndPoint(address, port));
-                return address;
+                var found = HostAddresses.ToListenOnAsync(host, CancellationToken.None).GetAwaiter().GetResult();
+                foreach (var address in choose?.Invoke(found) ?? found)
+                    TcpPort.Bind(address, port).Dispose();
             }
             catch (SocketException exception)
             {
@@ -64,6 +61,8 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
             if (setup.Files.Http is { } files)
             {
                 services._web = await WebServer.StartAsync(settings.Http, files, node, cancellationToken);
+                var bound = string.Join(", ", services._web.LocalEndPoints);
+                log.HttpBound(bound);
                 log.PageServed(services._web.Address);
             }
 

@@ -31,8 +31,9 @@ internal static class OperatorPort
         try
         {
             var host = await CommandHost.StartAsync(options with { Port = port }, new([.. palettes]), context, cancellationToken);
-            log.CommandsServed(host.LocalEndPoint);
-            if (options.Security is null && !IPAddress.IsLoopback(host.LocalEndPoint.Address))
+            foreach (var endPoint in host.LocalEndPoints)
+                log.CommandsServed(endPoint);
+            if (options.Security is null && !host.LocalEndPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address)))
                 log.CommandsInTheClear();
             return host;
         }

@@ -57,49 +57,23 @@ internal class HostRuntime
     public virtual Task<T> Relay<T>(Task<T> task) => task;
 
     /// <summary>Opens a TCP connection. On a real machine the stream is a <see cref="NetworkStream"/>.</summary>
-    public virtual async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation)
-    {
-        var isAddress = IPAddress.TryParse(host, out var address);
-        var socket = isAddress
-            ? new Socket(address!.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.NoDelay = true;
-            await socket.ConnectAsync(isAddress ? new IPEndPoint(address!, port) : new DnsEndPoint(host, port), cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+    public virtual async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        new NetworkStream(await TcpDialer.ConnectAsync(host, port, cancellation), ownsSocket: true);
 
     /// <exception cref="SocketException">The host name is unknown, or the address cannot be bound.</exception>
     public virtual async Task<IListener> ListenAsync(string host, int port, CancellationToken cancellation) =>
-        new SocketListener(TcpPort.Listen((await TcpPort.ResolveAsync(host, cancellation))[0], port, backlog: 512));
+        TcpPort.Listen(await HostAddresses.ToListenOnAsync(host, cancellation), port, backlog: 512);
 
     /// <summary>Marks a path that only faults reach. The simulator reports the paths that its seeds miss.</summary>
     public virtual void Reached(RarePath path)
     {
-    }
-
-    private sealed class SocketListener(Socket socket) : IListener
-    {
-        public IPEndPoint LocalEndPoint { get; } = (IPEndPoint)socket.LocalEndPoint!;
-
-        public Task AcceptAsync(Action<Stream, IPEndPoint> accepted, CancellationToken stop) => TcpPort.AcceptAsync(
-            socket, (connection, remote) => accepted(new NetworkStream(connection, ownsSocket: true), remote), TimeProvider.System, stop);
-
-        public void Dispose() => socket.Dispose();
     }
 }
 
 /// <summary>A listening TCP port.</summary>
 internal interface IListener : IDisposable
 {
-    IPEndPoint LocalEndPoint { get; }
+    IReadOnlyList<IPEndPoint> LocalEndPoints { get; }
 
     /// <summary>Accepts connections until <paramref name="stop"/> is canceled, which must happen before the disposal.</summary>
     Task AcceptAsync(Action<Stream, IPEndPoint> accepted, CancellationToken stop);

@@ -89,10 +89,9 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
 
     private static async Task<NetworkStream> OpenAsync(SignerAddress.Remote address, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var socket = await TcpDialer.ConnectAsync(address.Host, address.Port, cancellation).ConfigureAwait(false);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, cancellation).ConfigureAwait(false);
             SignerAddress.Remote.Prepare(socket);
             return StreamOf(socket);
         }

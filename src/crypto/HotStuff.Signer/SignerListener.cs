@@ -11,13 +11,24 @@ internal sealed class SignerListener : IDisposable
     private const int Backlog = 128;
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
 
-    private readonly Socket _socket;
+    private readonly Socket? _unixSocket;
+    private readonly TcpPort? _port;
+    private readonly CancellationTokenSource _stop = new();
     private readonly SignerAddress _address;
     private readonly OwnCertificate _certificate;
     private readonly string _token;
 
-    private SignerListener(Socket socket, SignerAddress address, OwnCertificate certificate, string token) =>
-        (_socket, _address, _certificate, _token) = (socket, address, certificate, token);
+    private SignerListener(SignerAddress address, OwnCertificate certificate, string token)
+    {
+        (_address, _certificate, _token) = (address, certificate, token);
+        if (address is SignerAddress.Local local)
+            _unixSocket = ListenOn(local.Path);
+        else
+            _port = ListenOn((SignerAddress.Remote)address);
+    }
+
+    /// <summary>Empty for a Unix socket.</summary>
+    public IReadOnlyList<IPEndPoint> LocalEndPoints => _port?.LocalEndPoints ?? [];
 
     /// <summary>Starts listening. Certificate and token apply only to TCP; an empty token means none.</summary>
     /// <exception cref="ConfigurationProblemException">The address cannot be listened on, or needs a token.</exception>
@@ -31,8 +42,7 @@ internal sealed class SignerListener : IDisposable
 
         try
         {
-            var socket = address is SignerAddress.Local local ? ListenOn(local.Path) : ListenOn((SignerAddress.Remote)address);
-            return new SignerListener(socket, address, certificate, token);
+            return new SignerListener(address, certificate, token);
         }
         // An overlong Unix socket path throws ArgumentOutOfRangeException.
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
@@ -41,14 +51,15 @@ internal sealed class SignerListener : IDisposable
         }
     }
 
-    /// <summary>Waits for a connection; null when the listener was disposed.</summary>
-    public Socket? Accept()
+    /// <summary>Accepts connections, and blocks until the listener is disposed.</summary>
+    public void Accept(Action<Socket> accepted)
     {
-        while (true)
+        _port?.AcceptAsync((socket, _) => accepted(socket), TimeProvider.System, _stop.Token).GetAwaiter().GetResult();
+        while (_unixSocket is not null)
         {
             try
             {
-                return _socket.Accept();
+                accepted(_unixSocket.Accept());
             }
             catch (SocketException)
             {
@@ -56,7 +67,7 @@ internal sealed class SignerListener : IDisposable
             }
             catch (ObjectDisposedException)
             {
-                return null;
+                return;
             }
         }
     }
@@ -79,7 +90,9 @@ internal sealed class SignerListener : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _socket.Dispose();
+        _stop.Cancel();
+        _port?.Dispose();
+        _unixSocket?.Dispose();
         if (_address is SignerAddress.Local { Path: var path })
             File.Delete(path);
     }
@@ -96,8 +109,8 @@ internal sealed class SignerListener : IDisposable
         return socket;
     }
 
-    private static Socket ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
-        IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0], address.Port, Backlog);
+    private static TcpPort ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
+        HostAddresses.ToListenOnAsync(address.Host, CancellationToken.None).GetAwaiter().GetResult(), address.Port, Backlog);
 
     /// <summary>Removes the stale socket of a killed process, but never a regular file or a live socket.</summary>
     private static void RemoveLeftOver(string path)

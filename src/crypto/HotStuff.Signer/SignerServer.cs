@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using HotStuff.Consensus;
@@ -59,9 +60,11 @@ internal sealed class SignerServer : IDisposable
             throw;
         }
 
-        _thread = new Thread(Accept) { IsBackground = true, Name = "signer port" };
+        _thread = new Thread(() => _listener.Accept(Begin)) { IsBackground = true, Name = "signer port" };
         _thread.Start();
     }
+
+    public IReadOnlyList<IPEndPoint> LocalEndPoints => _listener.LocalEndPoints;
 
     public ReplicaId Replica => _keys.Current.Replica;
 
@@ -102,15 +105,12 @@ internal sealed class SignerServer : IDisposable
         _keyLock?.Dispose();
     }
 
-    private void Accept()
+    private void Begin(Socket socket)
     {
-        while (_listener.Accept() is { } socket)
-        {
-            // Evict a random unauthenticated connection. Evicting the oldest would let a flood cut off every node before it authenticates.
-            _connections.TryMakeRoom((_, strangers) => strangers.ElementAtOrDefault(Random.Shared.Next(strangers.Count)));
-            var caller = new Caller(new NetworkStream(socket, ownsSocket: true));
-            _connections.Serve(caller, () => ServeAsync(caller));
-        }
+        // Evict a random unauthenticated connection. Evicting the oldest would let a flood cut off every node before it authenticates.
+        _connections.TryMakeRoom((_, strangers) => strangers.ElementAtOrDefault(Random.Shared.Next(strangers.Count)));
+        var caller = new Caller(new NetworkStream(socket, ownsSocket: true));
+        _connections.Serve(caller, () => ServeAsync(caller));
     }
 
     private async Task ServeAsync(Caller caller)

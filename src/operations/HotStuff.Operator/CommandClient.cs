@@ -78,10 +78,10 @@ public sealed class CommandClient : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(endpoint);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         bound.CancelAfter(ConnectBound);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         try
         {
-            await socket.ConnectAsync(endpoint.Host, endpoint.Port, bound.Token);
+            socket = await TcpDialer.ConnectAsync(endpoint.Host, endpoint.Port, bound.Token);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (endpoint.Security is { } security)
                 stream = await security.AsCallerAsync(stream, endpoint.Host, bound.Token);
@@ -91,13 +91,13 @@ public sealed class CommandClient : IAsyncDisposable
         }
         catch (Exception problem) when (IsOfConnection(problem, cancellation))
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw Explain(
                 endpoint, problem, "; check that it is a node's command port, and whether it requires TLS (--trust, --certificate)");
         }
         catch
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw;
         }
     }

@@ -18,30 +18,31 @@ public sealed class CommandHost : IAsyncDisposable
     private readonly CommandHostOptions _options;
     private readonly CommandCatalog _catalog;
     private readonly OperatorContext _context;
-    private readonly Socket _socket;
+    private readonly TcpPort _port;
     private readonly byte[]? _tokenDigest;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConnectionLimit<Caller> _connections;
     private readonly Task _accepting;
     private int _isDisposed;
 
-    private CommandHost(CommandHostOptions options, CommandCatalog catalog, OperatorContext context, Socket socket)
+    private CommandHost(CommandHostOptions options, CommandCatalog catalog, OperatorContext context, TcpPort port)
     {
         _options = options;
         _catalog = catalog;
         _context = context;
-        _socket = socket;
+        _port = port;
         _tokenDigest = options.Token is { } token ? SHA256.HashData(Encoding.UTF8.GetBytes(token)) : null;
-        LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
         _connections = new(options.MaxConnections, caller => !caller.Session.IsBusy, caller => caller.Socket.Dispose())
         {
             Rank = caller => caller.Session.IdleSince,
         };
-        _accepting = Task.Run(() => TcpPort.AcceptAsync(socket, Begin, options.TimeProvider, _stop.Token));
+        _accepting = Task.Run(() => port.AcceptAsync(Begin, options.TimeProvider, _stop.Token));
     }
 
-    /// <summary>The address and port in use.</summary>
-    public IPEndPoint LocalEndPoint { get; }
+    /// <summary>The first address in use, with the port.</summary>
+    public IPEndPoint LocalEndPoint => LocalEndPoints[0];
+
+    internal IReadOnlyList<IPEndPoint> LocalEndPoints => _port.LocalEndPoints;
 
     /// <summary>Connections open now.</summary>
     public int Connections => _connections.Open.Count();
@@ -54,12 +55,11 @@ public sealed class CommandHost : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         try
         {
-            var address = (await TcpPort.ResolveAsync(options.Host, cancellation))[0];
-            options.RequireAuthentication(address);
-            var socket = TcpPort.Listen(address, options.Port, backlog: 64);
+            var addresses = options.Permitted(await HostAddresses.ToListenOnAsync(options.Host, cancellation));
+            var port = TcpPort.Listen(addresses, options.Port, backlog: 64);
             if (context.Member is IOperatedNode node && options.Security is { } security)
                 ExpiryMetric.Fill(node.Expiries, security.Expirable);
-            return new CommandHost(options, catalog, context, socket);
+            return new CommandHost(options, catalog, context, port);
         }
         catch (SocketException exception)
         {
@@ -73,7 +73,7 @@ public sealed class CommandHost : IAsyncDisposable
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
         await _stop.CancelAsync();
-        _socket.Dispose();
+        _port.Dispose();
         await _accepting;
         await _connections.WhenRemoved();
         _stop.Dispose();

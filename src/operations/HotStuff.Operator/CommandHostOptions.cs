@@ -62,15 +62,18 @@ public sealed record CommandHostOptions
         };
         // Only an IP address can be checked here. A host name is resolved and checked when the port opens.
         if (IPAddress.TryParse(settings.Host, out var address))
-            options.RequireAuthentication(address);
+            _ = options.Permitted([address]);
         return options;
     }
 
-    /// <summary>Throws for a non-loopback address without authentication.</summary>
-    internal void RequireAuthentication(IPAddress address)
+    /// <summary>The host's addresses that may be listened on. Without authentication, those are only the loopback addresses.</summary>
+    /// <exception cref="SettingsException">The first address needs authentication.</exception>
+    internal IPAddress[] Permitted(IPAddress[] addresses)
     {
-        if (IPAddress.IsLoopback(address) || Token is not null || Security is { AsksForCertificate: true })
-            return;
+        if (Token is not null || Security is { AsksForCertificate: true })
+            return addresses;
+        if (IPAddress.IsLoopback(addresses[0]))
+            return Array.FindAll(addresses, IPAddress.IsLoopback);
         throw new SettingsException(
             $"hotstuff.commands.host is '{Host}'; allowed: 127.0.0.1, or any with hotstuff.commands.token-file or "
             + "hotstuff.commands.trusted-certificates-file");

@@ -50,6 +50,8 @@ public sealed class WebServer : IAsyncDisposable
     /// <summary>The live page's URL.</summary>
     public Uri Address { get; }
 
+    internal IEnumerable<string> LocalEndPoints => _application.Urls.Select(url => url.Split("://")[^1]);
+
     internal NodeMetrics? Metrics => _metrics.Metrics;
 
     /// <summary>Starts the server, and returns once it listens.</summary>
@@ -272,11 +274,10 @@ public sealed class WebServer : IAsyncDisposable
 
     private static async Task<IReadOnlyList<IPAddress>> ResolveAsync(string host, int port, CancellationToken cancellation)
     {
-        if (IPAddress.TryParse(host, out var address))
-            return [address];
         try
         {
-            return await Dns.GetHostAddressesAsync(host, cancellation);
+            // On this port the machine's own name stands for all interfaces, which the health checks of existing clusters may rely on.
+            return HostAddresses.Local(await HostAddresses.ResolveAsync(host, cancellation));
         }
         catch (SocketException exception)
         {

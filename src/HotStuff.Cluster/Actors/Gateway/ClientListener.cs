@@ -58,8 +58,10 @@ public sealed class ClientListener : IAsyncDisposable
         _accepting = options.Runtime.Run(() => listener.AcceptAsync(Begin, _stop.Token));
     }
 
-    /// <summary>The address and port in use.</summary>
-    public IPEndPoint LocalEndPoint => _listener.LocalEndPoint;
+    /// <summary>The first address in use, with the port.</summary>
+    public IPEndPoint LocalEndPoint => LocalEndPoints[0];
+
+    internal IReadOnlyList<IPEndPoint> LocalEndPoints => _listener.LocalEndPoints;
 
     /// <summary>Open connections, including rejected ones not yet closed.</summary>
     public int Connections => _connections.Count;

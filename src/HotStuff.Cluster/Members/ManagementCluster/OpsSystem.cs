@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
@@ -91,6 +92,8 @@ public sealed class OpsSystem
         ReplicaSecurity? security = null,
         TimeSpan? seedInterval = null)
     {
+        if (security is null && settings.Tls == TlsMode.Required)
+            throw SettingsReader.Refused("tls", "required", "auto and off, unless this is a seed with hotstuff.ops.secret-file");
         var ops = settings.Ops;
         host = ops.Host ?? host;
         port = ops.Port == 0 ? port : ops.Port;
@@ -114,10 +117,12 @@ public sealed class OpsSystem
             .WithFallback(NodeConfiguration.Resource("ops.conf")).WithFallback(DistributedPubSub.DefaultConfig());
         try
         {
-            var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), QuietRemoting.Setup);
+            var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), QuietRemoting.Setup, new BoundAddresses());
             if (security is not null)
                 setup = setup.And(security);
             var system = ActorSystem.Create(Name, ActorLog.AddTo(setup, settings));
+            var bound = BoundAddresses.Of(system).EndPoints;
+            PortLog.Write(system.Log, "management cluster members", "hotstuff.ops.bind-host", ops.BindHost ?? host, bound);
             return new OpsSystem(system, ops.LeaveTimeout, seeds, seedInterval ?? SeedInterval);
         }
         catch (Exception exception) when (Causes.Find<SocketException>(exception) is { } cause)

@@ -36,12 +36,11 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
 
     public static async Task<bool> CanConnectAsync(Address address)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         using var timeout = new CancellationTokenSource(ConnectTimeout, HostRuntime.Default.Time);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port!.Value, timeout.Token);
-            return !Equals(socket.LocalEndPoint, socket.RemoteEndPoint);
+            using var socket = await TcpDialer.ConnectAsync(address.Host, address.Port!.Value, timeout.Token);
+            return true;
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)
         {

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
@@ -21,8 +22,6 @@ public static class ConsensusSystem
     public const string EntryActor = PeerGateSetup.EntryActor;
 
     private const string LinkLogActor = "link-log";
-    private const string Sockets = "akka.remote.sockets";
-    private const string DotNetty = "akka.remote.dot-netty.tcp";
 
     /// <summary>The dispatcher of the consensus actor, its timers and the peers actor.</summary>
     public const string ConsensusDispatcher = "hotstuff.consensus-dispatcher";
@@ -74,13 +73,15 @@ public static class ConsensusSystem
         Func<ObserverNodes>? observers = null,
         Func<IdentityProof, string?>? keyOf = null)
     {
+        if (secure is null && settings.Tls == TlsMode.Required)
+            throw SettingsReader.Refused("tls", "required", "auto and off, because only a ReplicaNode has the keys for TLS");
         var gate = new PeerGateSetup(peers)
         {
             MaxFrameBytes = maxFrameBytes,
             Observers = observers ?? (() => ObserverNodes.None),
             KeyOf = keyOf ?? (_ => ""),
         };
-        var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate);
+        var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate, new BoundAddresses());
         var config = Config(settings, self, largest, loggers);
         if (secure is not null)
             setup = setup.And(secure(gate.ReplicaAt));
@@ -146,15 +147,15 @@ public static class ConsensusSystem
     /// <summary>The whole configuration of the system, without Akka's reference configuration.</summary>
     public static Config Config(NodeSettings settings, PeerAddress self, ProtocolLimits limits, IReadOnlyList<string>? loggers = null)
     {
-        var open = settings.Akka.WithFallback(Chosen(settings.Transport)).WithFallback(NodeConfiguration.Resource("consensus.conf"));
-        var transport = TransportIn(open);
+        var transport = ConsensusTransport.Of(settings);
+        var open = settings.Akka.WithFallback(transport.Enabled).WithFallback(NodeConfiguration.Resource("consensus.conf"));
         var (host, port) = Listen(settings, self);
         var places = settings.Consensus.TestPlaces;
         loggers = ActorLog.Loggers(settings, loggers);
         var ours = ConfigurationFactory.ParseString($$"""
             akka.loglevel = {{settings.LogLevel.ToUpperInvariant()}}
             {{(loggers is null ? "" : $"akka.loggers = [{string.Join(", ", loggers.Select(logger => $"\"{logger}\""))}]")}}
-            {{transport}} {
+            {{transport.Section}} {
               hostname = "{{settings.Consensus.BindHost ?? host}}"
               public-hostname = "{{HostNames.InAddress(host)}}"
               port = {{port}}
@@ -176,20 +177,6 @@ public static class ConsensusSystem
             """);
         return NodeConfiguration.Resource("consensus-locked.conf").WithFallback(ours).WithFallback(open);
     }
-
-    /// <summary>The enabled transport's section. DotNetty's class is in Akka's reference configuration.</summary>
-    private static string TransportIn(Config config)
-    {
-        var names = config.GetStringList("akka.remote.enabled-transports");
-        return names is [var name, ..] && (name == DotNetty || config.HasPath($"{name}.transport-class"))
-            ? name
-            : throw new SettingsException(
-                $"akka.remote.enabled-transports is [{string.Join(", ", names)}]; allowed: a list with {Sockets}, {DotNetty}, "
-                + "or a section that has a transport-class");
-    }
-
-    private static Config Chosen(ReplicaTransport transport) => ConfigurationFactory.ParseString(
-        $"akka.remote.enabled-transports = [\"{(transport == ReplicaTransport.Sockets ? Sockets : DotNetty)}\"]");
 
     private static (string Host, int Port) Listen(NodeSettings settings, PeerAddress self) =>
         (settings.Consensus.Host ?? self.Host, settings.Consensus.Port == 0 ? self.Port : settings.Consensus.Port);

@@ -12,6 +12,9 @@ internal sealed record HoconInclusion(string File, bool IsRequired, string Place
 /// <summary>Reads a HOCON file and its includes.</summary>
 internal static class HoconFile
 {
+    /// <summary>A section of the result, with a key for each include that names a pattern or a directory instead of a file.</summary>
+    public const string SkippedIncludes = "(skipped includes)";
+
     private const int MaxInclusions = 10;
     private static readonly string[] Extensions = [".conf", ".json"];
 
@@ -19,7 +22,9 @@ internal static class HoconFile
     /// <exception cref="SettingsException">A file cannot be read or is not HOCON.</exception>
     public static Config Read(string path, Config defaults, Func<string, string?> variable)
     {
-        var fields = Spelled(Read(path, depth: 0, place: ""), NodeConfiguration.Reference.Root.GetObject());
+        var skipped = new HoconFields();
+        var fields = Spelled(Read(path, depth: 0, place: "", skipped), NodeConfiguration.Reference.Root.GetObject());
+        fields.Add(skipped);
         try
         {
             return new HoconSubstitution(fields, defaults, variable).Make();
@@ -30,7 +35,7 @@ internal static class HoconFile
         }
     }
 
-    private static HoconFields Read(string path, int depth, string place)
+    private static HoconFields Read(string path, int depth, string place, HoconFields skipped)
     {
         string text;
         try
@@ -46,7 +51,7 @@ internal static class HoconFile
 
         try
         {
-            return new HoconReader(text, inclusion => Include(inclusion, path, depth), place).Read();
+            return new HoconReader(text, inclusion => Include(inclusion, path, depth, skipped), place).Read();
         }
         catch (HoconException problem)
         {
@@ -54,14 +59,18 @@ internal static class HoconFile
         }
     }
 
-    private static HoconFields Include(HoconInclusion inclusion, string by, int depth)
+    private static HoconFields Include(HoconInclusion inclusion, string by, int depth, HoconFields skipped)
     {
         if (depth >= MaxInclusions)
             throw new HoconException($"it includes {inclusion.File}, which nests includes more than {MaxInclusions} deep");
         var file = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(by))!, inclusion.File);
         if (!File.Exists(file))
             file = Extensions.Select(extension => file + extension).FirstOrDefault(File.Exists) ?? file;
-        return File.Exists(file) || inclusion.IsRequired ? Read(file, depth + 1, inclusion.Place) : new HoconFields();
+        if (File.Exists(file) || inclusion.IsRequired)
+            return Read(file, depth + 1, inclusion.Place, skipped);
+        if (inclusion.File.AsSpan().ContainsAny("*?$") || Directory.Exists(file))
+            skipped.Add([SkippedIncludes, inclusion.File], new HoconFields());
+        return new HoconFields();
     }
 
     /// <summary>Normalizes key names, which a .NET host's <c>appsettings.json</c> spells differently.</summary>

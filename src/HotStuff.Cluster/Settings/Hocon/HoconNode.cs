@@ -8,7 +8,17 @@ internal sealed record HoconText(string Text, bool IsBlank = false) : HoconNode;
 
 /// <summary>A substitution: <c>${path}</c>, or <c>${?path}</c>, which is optional.</summary>
 /// <remarks><paramref name="Place"/> is the key that contains this file's include, or empty. The path may be relative to it.</remarks>
-internal sealed record HoconReference(string Path, bool IsOptional, int Line, string Place) : HoconNode;
+internal sealed record HoconReference(string Path, bool IsOptional, int Line, string Place) : HoconNode
+{
+    /// <summary>The paths to look up, in order. A dot inside quotes separates keys only if no key has it in its name.</summary>
+    public IEnumerable<string[]> Paths()
+    {
+        // A path has no line break, so one can mark the dots outside quotes.
+        var keys = string.Concat(Path.Split('"').Select((part, i) => i % 2 == 0 ? part.Replace('.', '\n') : part));
+        string[][] paths = [keys.Split('\n'), keys.Split('\n', '.')];
+        return Place.Length == 0 ? paths : paths.Select(path => (string[])[.. Place.Split('.'), .. path]).Concat(paths);
+    }
+}
 
 /// <summary>The key's previous value, for <c>key += element</c>.</summary>
 internal sealed record HoconEarlier : HoconNode;

@@ -186,8 +186,8 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
             throw new HoconException($"the '${{' in line {_line} is never closed");
         var path = text.AsSpan((_at + 2)..(_at + end));
         var isOptional = path.StartsWith('?');
-        path = path.TrimStart('?').Trim().Trim('"');
-        if (path.IsEmpty)
+        path = path.TrimStart('?').Trim();
+        if (path.Trim('"').IsEmpty)
             throw new HoconException($"the '${{' in line {_line} has no name");
         _at += end + 1;
         return new HoconReference(path.ToString(), isOptional, _line, place);

@@ -1,148 +1,190 @@
+using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Resolves HOCON substitutions from the text, then the defaults, then environment variables.</summary>
+/// <summary>Merges a HOCON text, and resolves its substitutions from the text, then the defaults, then environment variables.</summary>
+/// <remarks>
+/// A key's value is a list of layers, latest first: either objects that merge, or one other value. An object's fields are evaluated only
+/// after all of its layers are known, so the block in which a key is written does not matter, and overridden values are never evaluated.
+/// </remarks>
 internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<string, string?> variable)
 {
-    private readonly HashSet<HoconNode> _resolving = new(ReferenceEqualityComparer.Instance);
-    private IReadOnlyList<HoconNode> _earlier = [];
+    private const int MaxDepth = 200;
 
-    /// <exception cref="HoconException">A substitution is unresolved, or a concatenation mixes types.</exception>
-    public Config Make() => new(new HoconRoot(Of(ObjectOf(text))));
+    // Values and characters. Each line of a text can double its size.
+    private const int MaxSize = 4_000_000;
 
-    public static HoconValue Of(string text) => Of(new HoconLiteral { Value = text });
+    private readonly Dictionary<HoconNode, (HoconNode Root, string[] Path)> _places = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<HoconNode, List<HoconNode>> _evaluated = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<HoconNode> _evaluating = new(ReferenceEqualityComparer.Instance);
+    private long _size;
 
-    public static HoconValue Of(HoconObject fields) => Of((IHoconElement)fields);
+    /// <exception cref="HoconException">A substitution is unresolved or circular, or a concatenation mixes types.</exception>
+    public Config Make()
+    {
+        NotePlaces(text, text, []);
+        return new(new HoconRoot(Build([text], depth: 0)!));
+    }
 
-    private static HoconValue Of(IHoconElement element)
+    public static HoconValue Of(IHoconElement element)
     {
         var value = new HoconValue();
         value.Values.Add(element);
         return value;
     }
 
-    private HoconObject ObjectOf(HoconFields fields)
+    /// <summary>Records the key under which each value is written. An element of a list has no key, so it is its own root.</summary>
+    private void NotePlaces(HoconNode node, HoconNode root, string[] path)
     {
-        var result = new HoconObject();
+        Spend(path.Length);
+        _places[node] = (root, path);
+        foreach (var part in (node as HoconParts)?.Parts ?? [])
+            NotePlaces(part, root, path);
+        foreach (var item in (node as HoconItems)?.Items ?? [])
+            NotePlaces(item, item, []);
+        if (node is not HoconFields fields)
+            return;
         foreach (var (key, values) in fields.Fields)
-        {
-            if (LastOf(values) is { } value)
-                result.Items[key] = value;
-        }
-
-        return result;
+            values.ForEach(value => NotePlaces(value, root, [.. path, key]));
     }
 
-    /// <summary>A key's last value that resolves. Consecutive objects are merged.</summary>
-    private HoconValue? LastOf(IReadOnlyList<HoconNode> values)
+    /// <summary>Null if the value is unset or null.</summary>
+    private HoconValue? Build(List<HoconNode> layers, int depth)
     {
-        HoconObject? later = null;
-        for (var i = values.Count - 1; i >= 0 && values[i] is not HoconNull; i--)
+        Spend(1);
+        switch (layers)
         {
-            var outer = _earlier;
-            _earlier = [.. values.Take(i)];
-            var found = ValueOf(values[i]);
-            _earlier = outer;
-            if (found is not { } value)
-                continue;
-            if (value.IsObject())
-                later = later is null ? value.GetObject() : Merged(value.GetObject(), later);
-            else if (later is null)
-                return value;
-            else
-                break;
-        }
+            case [HoconText plain]:
+                return Of(new HoconLiteral { Value = plain.Text });
+            case [HoconItems items]:
+                var list = new HoconArray();
+                list.AddRange(items.Items.Select(item => Build(Evaluate(item), depth + 1)).OfType<HoconValue>());
+                return Of(list);
+            case [HoconFields, ..]:
+                var fields = new HoconObject();
+                foreach (var key in layers.Cast<HoconFields>().Reverse().SelectMany(layer => layer.Fields.Keys).Distinct())
+                {
+                    if (depth > MaxDepth)
+                        throw new HoconException($"the object with the key {key} contains itself, or is nested more than {MaxDepth} deep");
+                    if (Build(Merge(Assignments(layers, key)), depth + 1) is { } value)
+                        fields.Items[key] = value;
+                }
 
-        return later is null ? null : Of(later);
-    }
-
-    private HoconValue? ValueOf(HoconNode node)
-    {
-        _resolving.Add(node);
-        try
-        {
-            return node switch
-            {
-                HoconText plain => Of(plain.Text),
-                HoconFields fields => Of(ObjectOf(fields)),
-                HoconItems list => Of(ListOf(list.Items.Select(ValueOf))),
-                HoconParts parts => Joined(parts),
-                HoconReference reference => ValueOf(reference),
-                HoconEarlier => LastOf(_earlier),
-                HoconNull => null,
-                _ => throw new InvalidOperationException($"{node} has no value"),
-            };
-        }
-        finally
-        {
-            _resolving.Remove(node);
+                return Of(fields);
+            default:
+                return null;
         }
     }
 
-    private HoconValue? ValueOf(HoconReference reference)
+    /// <summary>All assignments to a key of an object, earliest first.</summary>
+    private static IEnumerable<HoconNode> Assignments(List<HoconNode> layers, string key) =>
+        layers.OfType<HoconFields>().Reverse().SelectMany(layer => layer.Fields.GetValueOrDefault(key) ?? []);
+
+    /// <summary>The layers of a key with these assignments. A value that is not an object hides all earlier ones.</summary>
+    private List<HoconNode> Merge(IEnumerable<HoconNode> assignments)
     {
-        string[] places = reference.Place.Length == 0 ? [reference.Path] : [$"{reference.Place}.{reference.Path}", reference.Path];
-        foreach (var path in places)
+        var layers = new List<HoconNode>();
+        foreach (var layer in assignments.Reverse().SelectMany(Evaluate).Distinct<HoconNode>(ReferenceEqualityComparer.Instance))
         {
-            if ((LastOf(Find(path)) ?? defaults.GetValue(path)) is { } found)
+            if (layer is not HoconFields)
+                return layers.Count == 0 ? [layer] : layers;
+            layers.Add(layer);
+        }
+
+        return layers;
+    }
+
+    /// <summary>The layers of one value; none if it is unset.</summary>
+    private List<HoconNode> Evaluate(HoconNode node)
+    {
+        if (node is HoconText or HoconFields or HoconNull)
+            return [node];
+        if (_evaluated.TryGetValue(node, out var layers))
+            return layers;
+        if (!_evaluating.Add(node))
+            return [];
+        Spend(1);
+        layers = node switch
+        {
+            HoconItems list => [new HoconItems([.. list.Items.Where(item => Evaluate(item).Count > 0)])],
+            HoconParts parts => Join(parts),
+            HoconReference reference => Substitute(reference),
+            HoconEarlier => Find(_places[node].Root, _places[node].Path) is var earlier and not [HoconNull] ? earlier : [],
+            _ => throw new InvalidOperationException($"{node} has no value"),
+        };
+        _evaluating.Remove(node);
+        return _evaluated[node] = layers;
+    }
+
+    private List<HoconNode> Substitute(HoconReference reference)
+    {
+        foreach (var path in reference.Paths().SelectMany(path => (string[][])[path, Respelled(path)]))
+        {
+            var found = Find(text, path);
+            if (found is [] or [HoconNull] && HoconLeaf.Find(defaults, path) is { } standard)
+                return [NodeOf(standard)];
+            if (found.Count > 0)
                 return found;
         }
 
-        if (variable(reference.Path) is { } set)
-            return Of(set);
+        if (variable(reference.Path.Trim('"')) is { } set)
+            return [new HoconText(set.Trim())];
         return reference.IsOptional
-            ? null
+            ? []
             : throw new HoconException($"${{{reference.Path}}} in line {reference.Line} is neither a key nor set in the environment; "
                 + $"${{?{reference.Path}}} may be unset");
     }
 
-    /// <summary>All assignments to a key. A self-reference (<c>path = ${path}:more</c>) sees only the earlier ones.</summary>
-    private List<HoconNode> Find(string path)
+    /// <summary>The path as the defaults spell it, like the keys of the text. A single name may be an environment variable.</summary>
+    private string[] Respelled(string[] path) => path.Length == 1 ? path : path.Aggregate(
+        Array.Empty<string>(), (known, key) => [.. known, EnvironmentKeys.Find(key, HoconLeaf.KeysIn(defaults, known)) ?? key]);
+
+    /// <summary>The layers of a path. A self-reference (<c>path = ${path}:more</c>) sees only the assignments before its own.</summary>
+    private List<HoconNode> Find(HoconNode root, string[] path)
     {
-        List<HoconNode> found = [text];
-        foreach (var key in path.Split('.'))
-            found = [.. found.OfType<HoconFields>().SelectMany(fields => fields.Fields.GetValueOrDefault(key) ?? [])];
-        return [.. found.TakeWhile(node => !_resolving.Contains(node))];
+        var layers = Evaluate(root);
+        for (var length = 1; length <= path.Length; length++)
+        {
+            var here = path[..length];
+            layers = Merge(Assignments(layers, here[^1]).TakeWhile(node => !IsEvaluatedAt(node, here)));
+        }
+
+        return layers;
     }
 
-    private HoconValue? Joined(HoconParts parts)
+    private bool IsEvaluatedAt(HoconNode node, string[] path) =>
+        _evaluating.Contains(node) && _places[node].Path.SequenceEqual(path, StringComparer.Ordinal);
+
+    private List<HoconNode> Join(HoconParts parts)
     {
-        var values = parts.Parts.Select(part => (Part: part, Value: ValueOf(part))).Where(part => part.Value is not null).ToList();
-        var solid = values.Where(part => part.Part is not HoconText { IsBlank: true }).Select(part => part.Value!).ToList();
-        if (solid.Count == 0)
-            return null;
-        if (solid.TrueForAll(value => value.IsObject()))
-            return Of(solid.Select(value => value.GetObject()).Aggregate(Merged));
-        if (solid.TrueForAll(value => value.IsArray()))
-            return Of(ListOf(solid.SelectMany(value => value.GetArray())));
-        return solid.TrueForAll(value => !value.IsObject() && !value.IsArray())
-            // Akka's GetString trims white space.
-            ? Of(string.Concat(values.Select(part => part.Part is HoconText plain ? plain.Text : part.Value!.GetString())))
+        var solid = parts.Parts.Where(part => part is not HoconText { IsBlank: true }).ToList();
+        var values = solid.SelectMany(Evaluate).ToList();
+        if (values.TrueForAll(value => value is HoconFields))
+            return Merge(solid);
+        Spend(values.Sum(value => (long?)(value as HoconItems)?.Items.Count ?? (value as HoconText)?.Text.Length ?? 0));
+        if (values.TrueForAll(value => value is HoconItems))
+            return [new HoconItems([.. values.Cast<HoconItems>().SelectMany(list => list.Items)])];
+        return values.TrueForAll(value => value is HoconText or HoconNull)
+            ? [new HoconText(string.Concat(parts.Parts.SelectMany(Evaluate).Select(value => (value as HoconText)?.Text ?? "null")))]
             : throw new HoconException(
                 $"the value in line {parts.Line} mixes different kinds of values; allowed: only text, only lists or only objects");
     }
 
-    private static HoconArray ListOf(IEnumerable<HoconValue?> items)
+    private static HoconNode NodeOf(HoconValue value)
     {
-        var list = new HoconArray();
-        list.AddRange(items.OfType<HoconValue>());
-        return list;
+        if (!value.IsObject())
+            return value.IsArray() ? new HoconItems([.. value.GetArray().Select(NodeOf)]) : new HoconText(value.GetString() ?? "");
+        var fields = new HoconFields();
+        foreach (var (key, inner) in value.GetObject().Items)
+            fields.Add([key], NodeOf(inner));
+        return fields;
     }
 
-    private static HoconObject Merged(HoconObject earlier, HoconObject later)
+    private void Spend(long size)
     {
-        var result = new HoconObject();
-        foreach (var (key, value) in earlier.Items)
-            result.Items[key] = value;
-        foreach (var (key, value) in later.Items)
-        {
-            result.Items[key] = value.IsObject() && result.Items.TryGetValue(key, out var before) && before.IsObject()
-                ? Of(Merged(before.GetObject(), value.GetObject()))
-                : value;
-        }
-
-        return result;
+        if ((_size += size) > MaxSize || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            throw new HoconException("its substitutions are too large, or nested too deeply");
     }
 }

@@ -30,7 +30,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly SlowUplink? _uplink;
     private readonly TimeSpan _delay;
     private readonly int[] _placeDelays;
-    private Socket? _listening;
+    private TcpPort? _listening;
     private Task _accepting = Task.CompletedTask;
     private Address _local = Address.AllSystems;
 
@@ -64,10 +64,10 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        var addresses = await TcpPort.ResolveAsync(Config.GetString("hostname"), CancellationToken.None);
-        var address = Array.Find(addresses, one => one.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
-        _listening = TcpPort.Listen(address, Config.GetInt("port"));
-        var port = ((IPEndPoint)_listening.LocalEndPoint!).Port;
+        var addresses = await HostAddresses.ToListenOnAsync(Config.GetString("hostname"), CancellationToken.None);
+        _listening = TcpPort.Listen(addresses, Config.GetInt("port"));
+        BoundAddresses.Of(System).EndPoints = _listening.LocalEndPoints;
+        var port = _listening.LocalEndPoints[0].Port;
         _local = new Address(SchemeIdentifier, System.Name, Config.GetString("public-hostname"), port);
         _accepting = AcceptAsync(_listening);
         return (_local, _listener);
@@ -77,14 +77,11 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         ArgumentNullException.ThrowIfNull(remoteAddress);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        Socket? socket = null;
         try
         {
             using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
-            await socket.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
-            // Linux can connect an unused ephemeral port to itself, which blocks later listeners.
-            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
-                throw new SocketException((int)SocketError.ConnectionRefused);
+            socket = await TcpDialer.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
             TcpPort.Prepare(socket);
             var secured = _security is null
                 ? new SecuredConnection(new NetworkStream(socket, ownsSocket: true))
@@ -99,7 +96,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         catch (Exception exception) when (exception
             is SocketException or IOException or OperationCanceledException or ObjectDisposedException)
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw new InvalidAssociationException(
                 $"{remoteAddress.Host}:{remoteAddress.Port} cannot be reached: {exception.Message}", exception);
         }
@@ -124,12 +121,12 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         return _uplink?.Connect(stream, _delay + TimeSpan.FromMilliseconds(place is { } index ? _placeDelays[index] : 0)) ?? stream;
     }
 
-    private async Task AcceptAsync(Socket listening)
+    private async Task AcceptAsync(TcpPort listening)
     {
         try
         {
             var listener = await _listener.Task;
-            await TcpPort.AcceptAsync(listening, (socket, from) => Accept(listener, socket, from), Time, _stopping.Token);
+            await listening.AcceptAsync((socket, from) => Accept(listener, socket, from), Time, _stopping.Token);
         }
         catch (OperationCanceledException)
         {
@@ -139,8 +136,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private void Accept(IAssociationEventListener listener, Socket socket, IPEndPoint from)
     {
-        var address = from.Address.IsIPv4MappedToIPv6 ? from.Address.MapToIPv4() : from.Address;
-        var remote = new Address(SchemeIdentifier, System.Name, HostNames.InAddress(address.ToString()), from.Port);
+        var remote = new Address(SchemeIdentifier, System.Name, HostNames.InAddress(from.Address.ToString()), from.Port);
         if (_hasReadingThreads)
             ReadingThreads.Serve(socket, stream => ServeAsync(listener, socket, stream, remote));
         else

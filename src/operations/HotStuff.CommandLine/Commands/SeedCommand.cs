@@ -54,6 +54,9 @@ internal sealed class SeedCommand : HostCommand
             settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, CommandPort) : null);
         var control = new LogControl(settings.LogLevel);
         await using var log = NodeLog.Create(control, "seed", settings.LogFile);
+        log.Information("{Line:l}", ChangedSettings.Describe(settings.Source, akka: []));
+        foreach (var line in OpsSeed.Warnings(settings))
+            log.Warning("{Line:l}", line);
         using var credentials = files.Watch(line => log.Warning("{Line:l}", line), line => log.Information("{Line:l}", line));
         credentials.PublishAs("seed");
         await using var web = files.Http is null ? null : await WebServer.StartForSeedAsync(http, files.Http, cancellationToken);
@@ -62,6 +65,10 @@ internal sealed class SeedCommand : HostCommand
         await using var commands = files.Commands is { } options
             ? await CommandHost.StartAsync(options, OperatorPalettes.WithoutReplica, context, cancellationToken)
             : null;
+        if (web is not null)
+            log.Information("listening for HTTP on {Addresses:l}", string.Join(", ", web.LocalEndPoints));
+        foreach (var endPoint in commands?.LocalEndPoints ?? [])
+            log.Information("operator commands on {Address:l}", $"{endPoint}");
         if (settings.Ops.Host is null && HostNames.IsAnyAddress(settings.Ops.BindHost))
         {
             log.Warning(

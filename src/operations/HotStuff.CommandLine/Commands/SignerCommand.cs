@@ -61,6 +61,8 @@ internal sealed class SignerCommand : HostCommand
             log.Information("ready: signs for {Owner:l} at {Address:l}, pid {Pid}", owner, $"{address}", pid);
         else
             log.Information("waiting for the PKCS#11 token of {Owner:l}, at {Address:l}, pid {Pid}", owner, $"{address}", pid);
+        if (string.Join(", ", server.LocalEndPoints) is { Length: > 0 } bound && bound != $"{address}")
+            log.Information("listening for the node on {Addresses:l}", bound);
         await Task.WhenAny(server.WhenFailed, Task.Delay(Timeout.Infinite, stop.Token));
         if (server.WhenFailed.Exception is { InnerException: { } problem })
             throw new ProblemException($"the signing record cannot be written, so the signer cannot sign: {problem.Message}");

@@ -46,10 +46,9 @@ internal static class Pages
 
     private static async Task<bool> ListensAsync(Uri address, CancellationToken cancellationToken)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, cancellationToken);
+            using var socket = await TcpDialer.ConnectAsync(address.Host, address.Port, cancellationToken);
             return true;
         }
         catch (SocketException)

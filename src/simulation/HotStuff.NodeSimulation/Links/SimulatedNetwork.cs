@@ -64,7 +64,7 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
     public IListener Listen(SimulatedProcess process, int port)
     {
         var listener = new Listener(this, process, new IPEndPoint(process.Machine.Address, port));
-        return _listeners.TryAdd(listener.LocalEndPoint, listener)
+        return _listeners.TryAdd(listener.LocalEndPoints[0], listener)
             ? listener
             : throw new SocketException((int)SocketError.AddressAlreadyInUse);
     }
@@ -100,7 +100,7 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
     {
         public SimulatedProcess Process => process;
 
-        public IPEndPoint LocalEndPoint => endPoint;
+        public IReadOnlyList<IPEndPoint> LocalEndPoints => [endPoint];
 
         public Action<Stream, IPEndPoint>? Accepted { get; private set; }
 

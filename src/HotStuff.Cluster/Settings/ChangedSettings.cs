@@ -1,0 +1,24 @@
+using Akka.Configuration;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The first line of a node's log: the settings that differ from their defaults, without secrets.</summary>
+internal static class ChangedSettings
+{
+    /// <summary>Of the <paramref name="akka"/> settings in effect, only the names are shown, because any may be a password.</summary>
+    public static string Describe(Config source, IEnumerable<HoconLeaf> akka)
+    {
+        var changed = HoconLeaf.In(source, "hotstuff")
+            .Where(leaf => HoconLeaf.Find(NodeConfiguration.Reference, leaf.Path) is { } standard && !leaf.Matches(standard))
+            .Select(leaf => $"{leaf.Name} = {Shown(leaf)}")
+            .Order(StringComparer.Ordinal)
+            .Concat(akka.Select(leaf => $"{leaf.Name} = (hidden)"));
+        return $"settings that differ from the defaults: {string.Join("; ", changed.DefaultIfEmpty("none"))}".ReplaceLineEndings(" ");
+    }
+
+    // Our own secrets are in files. But a collector's URL may have one as its user, in its path or in its query.
+    private static string Shown(HoconLeaf leaf) =>
+        Uri.TryCreate(Units.WithoutQuotes(leaf.Text), UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+            ? $"{url.Scheme}://{url.Authority}/(hidden)"
+            : leaf.Text;
+}

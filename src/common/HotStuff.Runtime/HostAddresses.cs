@@ -1,0 +1,60 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace HotStuff;
+
+/// <summary>Finds the addresses of a host. No method returns an empty list: each throws a <see cref="SocketException"/> instead.</summary>
+internal static class HostAddresses
+{
+    /// <summary>All addresses, in the order that the operating system prefers.</summary>
+    public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
+        IPAddress.TryParse(host, out var address)
+            ? [Unmapped(address)]
+            : await LookUpAsync(host, AddressFamily.Unspecified, cancellation).ConfigureAwait(false);
+
+    /// <summary>The addresses on which a port with this host listens.</summary>
+    public static async Task<IPAddress[]> ToListenOnAsync(string host, CancellationToken cancellation)
+    {
+        var all = await ResolveAsync(host, cancellation).ConfigureAwait(false);
+        if (all.Length == 1 || !host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase))
+            return Local(all);
+
+        // For the machine's own name, .NET appends the addresses of all interfaces, which would open a private port to other networks.
+        // Only the first address of each family is certain to be the name's.
+        var other = all[0].AddressFamily == AddressFamily.InterNetwork ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        try
+        {
+            return Local([all[0], (await LookUpAsync(host, other, cancellation).ConfigureAwait(false))[0]]);
+        }
+        catch (SocketException)
+        {
+            return [all[0]];
+        }
+    }
+
+    /// <summary>The addresses that this machine has. If it has none, the first remains, so that binding it reports the reason.</summary>
+    public static IPAddress[] Local(IPAddress[] addresses) =>
+        addresses.Length > 1 && addresses.Distinct().Where(IsLocal).ToArray() is [_, ..] local ? local : [addresses[0]];
+
+    /// <summary>Turns <c>::ffff:10.0.0.1</c> into <c>10.0.0.1</c>.</summary>
+    public static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    // Most resolvers ignore the token once a lookup has begun.
+    private static async Task<IPAddress[]> LookUpAsync(string host, AddressFamily family, CancellationToken cancellation) =>
+        await Dns.GetHostAddressesAsync(host, family, cancellation).WaitAsync(cancellation).ConfigureAwait(false) is [_, ..] found
+            ? [.. found.Select(Unmapped).Distinct()]
+            : throw new SocketException((int)SocketError.HostNotFound);
+
+    private static bool IsLocal(IPAddress address)
+    {
+        try
+        {
+            TcpPort.Bind(address, port: 0).Dispose();
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}
