@@ -16,9 +16,12 @@ public sealed class CommandSecurity : IDisposable
 
     private readonly CertificateFile? _own;
     private readonly CredentialFile<X509Certificate2Collection>? _trusted;
+    private readonly TimeProvider _time;
+    private long _reportedMinute;
 
     internal CommandSecurity(string? certificateFile, string? keyFile, string? trustedFile, TimeProvider time)
     {
+        _time = time;
         _own = certificateFile is null || keyFile is null ? null : CertificateFile.Load(certificateFile, keyFile, time);
         _trusted = trustedFile is null ? null
             : new("trusted certificate", trustedFile, keyFile: null, () => ReadTrusted(trustedFile), time);
@@ -33,7 +36,7 @@ public sealed class CommandSecurity : IDisposable
     /// <summary>Reads PEM files, each optional. Changed files are reloaded.</summary>
     /// <param name="certificateFile">This side's certificate.</param>
     /// <param name="keyFile">Its private key, readable only by its owner.</param>
-    /// <param name="trustedFile">Issuers, one of which must have signed the peer's certificate.</param>
+    /// <param name="trustedFile">Root or intermediate authorities, one of which must have signed the peer's certificate.</param>
     /// <exception cref="ConfigurationProblemException">A file is unreadable or invalid.</exception>
     public static CommandSecurity Load(string? certificateFile, string? keyFile, string? trustedFile) =>
         new(certificateFile, keyFile, trustedFile, TimeProvider.System);
@@ -49,10 +52,10 @@ public sealed class CommandSecurity : IDisposable
             certificate.Dispose();
     }
 
-    internal async Task<Stream> AsNodeAsync(Stream stream, CancellationToken cancellation)
-    {
-        var secured = new SslStream(stream);
-        await secured.AuthenticateAsServerAsync(
+    /// <summary>Tells <paramref name="rejected"/> why a certificate was rejected, at most once a minute: anybody can cause that.</summary>
+    internal Task<Stream> AsNodeAsync(Stream stream, Action<string> rejected, CancellationToken cancellation) => SecureAsync(
+        stream,
+        secured => secured.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = _own?.Current,
@@ -60,14 +63,12 @@ public sealed class CommandSecurity : IDisposable
                 CertificateChainPolicy = Policy(),
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             },
-            cancellation);
-        return secured;
-    }
+            cancellation),
+        rejected);
 
-    internal async Task<Stream> AsCallerAsync(Stream stream, string host, CancellationToken cancellation)
-    {
-        var secured = new SslStream(stream);
-        await secured.AuthenticateAsClientAsync(
+    internal Task<Stream> AsCallerAsync(Stream stream, string host, CancellationToken cancellation) => SecureAsync(
+        stream,
+        secured => secured.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
@@ -76,8 +77,28 @@ public sealed class CommandSecurity : IDisposable
                 CertificateChainPolicy = Policy(),
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             },
-            cancellation);
-        return secured;
+            cancellation),
+        rejected: null);
+
+    private async Task<Stream> SecureAsync(Stream stream, Func<SslStream, Task> handshake, Action<string>? rejected)
+    {
+        string? reason = null;
+        var secured = _trusted is not { } trusted ? new SslStream(stream) : new SslStream(
+            stream,
+            leaveInnerStreamOpen: false,
+            (_, _, chain, errors) => (reason = CertificateTrust.WhyRejected(chain, errors, trusted.InUse, _time.GetUtcNow())) is null);
+        try
+        {
+            await handshake(secured);
+            return secured;
+        }
+        catch (AuthenticationException problem) when (reason is not null)
+        {
+            var minute = _time.GetUtcNow().UtcTicks / TimeSpan.TicksPerMinute;
+            if (Interlocked.Exchange(ref _reportedMinute, minute) != minute)
+                rejected?.Invoke(reason);
+            throw new AuthenticationException(reason, problem);
+        }
     }
 
     private X509ChainPolicy Policy()

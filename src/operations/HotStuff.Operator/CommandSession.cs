@@ -47,7 +47,7 @@ internal sealed class CommandSession(
             return stream;
         using var late = new CancellationTokenSource(options.MessageBound, options.TimeProvider);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
-        return await security.AsNodeAsync(stream, bound.Token);
+        return await security.AsNodeAsync(stream, why => context.Log.Note($"an operator at {caller} was rejected: {why}"), bound.Token);
     }
 
     private async Task<bool> IsWelcomeAsync(FrameChannel frames, CancellationToken stop)

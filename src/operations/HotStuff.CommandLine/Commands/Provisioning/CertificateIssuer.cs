@@ -2,10 +2,11 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Crypto;
+using HotStuff.Operator;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>A cluster's certificate authority for HTTPS and operator commands.</summary>
+/// <summary>A certificate authority for HTTPS and operator commands: a generated one, or a company's root or intermediate.</summary>
 /// <remarks>Node certificates are server-only, because any client certificate authorizes operator commands.</remarks>
 internal sealed class CertificateIssuer : IDisposable
 {
@@ -17,13 +18,17 @@ internal sealed class CertificateIssuer : IDisposable
     private const int SerialBytes = 16;
     private const string ForServers = "1.3.6.1.5.5.7.3.1";
     private const string ForClients = "1.3.6.1.5.5.7.3.2";
+    private const string NameConstraints = "2.5.29.30";
 
     // Backdating tolerates clock skew.
     private static readonly TimeSpan Earlier = TimeSpan.FromDays(1);
 
     private readonly X509Certificate2 _certificate;
 
-    private CertificateIssuer(X509Certificate2 certificate) => _certificate = certificate;
+    // This authority, and those above it that its file has.
+    private readonly X509Certificate2[] _chain;
+
+    private CertificateIssuer(params X509Certificate2[] chain) => (_certificate, _chain) = (chain[0], chain);
 
     /// <summary>The certificate that callers trust, in PEM.</summary>
     public string Certificate => $"{_certificate.ExportCertificatePem()}\n";
@@ -41,15 +46,30 @@ internal sealed class CertificateIssuer : IDisposable
     public static CertificateIssuer Load(string file)
     {
         var text = PemFile.Read(file, MaxFileBytes, isSecret: true);
+        CertificateIssuer issuer;
         try
         {
-            return new CertificateIssuer(X509Certificate2.CreateFromPem(text, text));
+            var all = new X509Certificate2Collection();
+            all.ImportFromPem(text);
+            issuer = new CertificateIssuer([X509Certificate2.CreateFromPem(text, text), .. all.Skip(1)]);
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
             throw new ConfigurationProblemException(
-                $"{file} is not a certificate with its private key in PEM: {exception.Message}", exception);
+                $"{file} is not a certificate with its private key in PEM; allowed: the authority's certificate, then any above it, "
+                + $"and its RSA or ECDSA key without a passphrase ({exception.Message})",
+                exception);
         }
+
+        var extensions = issuer._certificate.Extensions;
+        if (extensions.OfType<X509BasicConstraintsExtension>().Any(one => one.CertificateAuthority)
+            && extensions.OfType<X509KeyUsageExtension>().All(one => one.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign)))
+        {
+            return issuer;
+        }
+
+        issuer.Dispose();
+        throw new ConfigurationProblemException($"{file}: the certificate may not issue others; allowed: one with CA:TRUE and keyCertSign");
     }
 
     public void Save(string file)
@@ -61,7 +81,9 @@ internal sealed class CertificateIssuer : IDisposable
     public IssuedCertificate ForNode(string host, int days)
     {
         var names = new SubjectAlternativeNameBuilder();
-        foreach (var name in (string[])[.. new HashSet<string>([host, "localhost", "127.0.0.1", "::1"], StringComparer.OrdinalIgnoreCase)])
+        // One name outside an authority's constraints would invalidate the whole certificate.
+        string[] local = Array.Exists(_chain, one => one.Extensions[NameConstraints] is not null) ? [] : ["localhost", "127.0.0.1", "::1"];
+        foreach (var name in local.Prepend(host).Distinct(StringComparer.OrdinalIgnoreCase))
         {
             if (IPAddress.TryParse(name, out var address))
                 names.AddIpAddress(address);
@@ -75,31 +97,23 @@ internal sealed class CertificateIssuer : IDisposable
     public IssuedCertificate ForOperator(string name, int days) => Issue(name, ForClients, days);
 
     /// <summary>Whether this authority signed the certificate, which may have expired.</summary>
-    public bool HasIssued(X509Certificate2 certificate)
-    {
-        using var chain = new X509Chain();
-        chain.ChainPolicy = new X509ChainPolicy
-        {
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid,
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            CustomTrustStore = { _certificate },
-        };
-        return chain.Build(certificate);
-    }
+    public bool HasIssued(X509Certificate2 certificate) => CertificateTrust.HasSigned(_certificate, certificate);
 
-    /// <summary>Returns a certificate with the same key, names and uses, in PEM.</summary>
-    public string Renew(X509Certificate2 certificate, int days)
+    /// <summary>Whether the certificate is that of this authority, or of one above it.</summary>
+    public bool IsInChain(X509Certificate2 certificate) =>
+        Array.Exists(_chain, one => CertificateTrust.AreSame(one, certificate) || CertificateTrust.HasSigned(certificate, one));
+
+    /// <summary>Returns a certificate with the same key, names and uses, and its intermediate authorities, in PEM.</summary>
+    public string Renew(X509Certificate2 certificate, IEnumerable<X509Certificate2> formerChain, int days)
     {
         var request = new CertificateRequest(certificate.SubjectName, certificate.PublicKey, HashAlgorithmName.SHA256);
-        foreach (var extension in certificate.Extensions)
+        foreach (var extension in certificate.Extensions.Where(one => one is not X509AuthorityKeyIdentifierExtension))
             request.CertificateExtensions.Add(extension);
-        return Sign(request, days);
+        return Sign(request, days, formerChain);
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _certificate.Dispose();
+    public void Dispose() => Array.ForEach(_chain, one => one.Dispose());
 
     private static CertificateRequest RequestOf(string name, ECDsa key, X509KeyUsageFlags use)
     {
@@ -117,14 +131,12 @@ internal sealed class CertificateIssuer : IDisposable
         var request = RequestOf(name, key, X509KeyUsageFlags.DigitalSignature);
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-            _certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         foreach (var extension in extensions)
             request.CertificateExtensions.Add(extension);
-        return new IssuedCertificate(Sign(request, days), $"{key.ExportPkcs8PrivateKeyPem()}\n");
+        return new IssuedCertificate(Sign(request, days, formerChain: []), $"{key.ExportPkcs8PrivateKeyPem()}\n");
     }
 
-    private string Sign(CertificateRequest request, int days)
+    private string Sign(CertificateRequest request, int days, IEnumerable<X509Certificate2> formerChain)
     {
         var now = TimeProvider.System.GetUtcNow();
         var (begin, end) = (new DateTimeOffset(_certificate.NotBefore), new DateTimeOffset(_certificate.NotAfter));
@@ -132,9 +144,21 @@ internal sealed class CertificateIssuer : IDisposable
         if (expiry > end)
             throw new ProblemException(
                 $"the certificate authority expires on {end:yyyy-MM-dd}: choose fewer --days, or create a new authority");
-        var serial = RandomNumberGenerator.GetBytes(SerialBytes);
-        using var certificate = request.Create(_certificate, now - Earlier < begin ? begin : now - Earlier, expiry, serial);
-        return $"{certificate.ExportCertificatePem()}\n";
+        if (now < begin)
+            throw new ProblemException($"the certificate authority is not valid before {begin:yyyy-MM-dd HH:mm}, or the clock is wrong");
+        if (_certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } identifier)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
+
+        using var rsa = _certificate.GetRSAPrivateKey();
+        using var ecdsa = _certificate.GetECDsaPrivateKey();
+        var signer = rsa is not null ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+            : ecdsa is not null ? X509SignatureGenerator.CreateForECDsa(ecdsa)
+            : throw new ProblemException("the key of the certificate authority has an unsupported type; allowed: RSA or ECDSA");
+        var (from, serial) = (now - Earlier < begin ? begin : now - Earlier, RandomNumberGenerator.GetBytes(SerialBytes));
+        using var certificate = request.Create(_certificate.SubjectName, signer, from, expiry, serial);
+        // A peer that trusts only the root needs the authorities in between.
+        var intermediates = _chain.UnionBy(formerChain, one => one.Subject, StringComparer.Ordinal).Where(one => one.Subject != one.Issuer);
+        return string.Concat(intermediates.Prepend(certificate).Select(one => $"{one.ExportCertificatePem()}\n"));
     }
 }
 

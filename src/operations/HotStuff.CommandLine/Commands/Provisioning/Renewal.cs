@@ -37,24 +37,30 @@ internal sealed class Renewal(Genesis genesis, CertificateIssuer? issuer, Client
     /// <exception cref="ConfigurationProblemException">The file cannot be read or written.</exception>
     public string Renew(string file) => Path.GetExtension(file) is ".pem" ? RenewCertificate(file) : RenewGrant(file);
 
-    private static X509Certificate2 ReadCertificate(string file)
+    private static X509Certificate2Collection ReadCertificates(string file)
     {
+        var certificates = new X509Certificate2Collection();
         try
         {
-            return X509Certificate2.CreateFromPem(PemFile.Read(file, MaxFileBytes, isSecret: false));
+            certificates.ImportFromPem(PemFile.Read(file, MaxFileBytes, isSecret: false));
         }
         catch (CryptographicException problem)
         {
-            throw new ProblemException("the file has no certificate in PEM", problem);
+            throw new ProblemException("the file has a certificate that cannot be read", problem);
         }
+
+        return certificates.Count > 0 ? certificates : throw new ProblemException("the file has no certificate in PEM");
     }
 
     private string RenewCertificate(string file)
     {
-        using var certificate = ReadCertificate(file);
+        var chain = ReadCertificates(file);
+        using var certificate = chain[0];
+        var (from, until) = Validity.Of(certificate);
+        if (issuer?.IsInChain(certificate) == true)
+            return $"unchanged: a certificate authority, which expires on {Validity.Written(until)}";
         if (issuer?.HasIssued(certificate) != true)
             throw new ProblemException("name the key of the certificate authority that issued it with --ca");
-        var (from, until) = Validity.Of(certificate);
         // If this machine's clock is behind, a renewal would replace a good certificate with one that expires early.
         if (from > TimeProvider.System.GetUtcNow() && until >= _until)
         {
@@ -64,7 +70,7 @@ internal sealed class Renewal(Genesis genesis, CertificateIssuer? issuer, Client
 
         if (until >= _until)
             return $"already valid until {Validity.Written(until)}";
-        ConfigurationFile.Replace(file, Encoding.UTF8.GetBytes(issuer.Renew(certificate, days)));
+        ConfigurationFile.Replace(file, Encoding.UTF8.GetBytes(issuer.Renew(certificate, chain.Skip(1), days)));
         return $"valid until {Validity.Written(_until)}";
     }
 
