@@ -10,7 +10,12 @@ internal static partial class OwnProcess
     public const int KilledCode = 137;
 
     /// <summary>Ends the process at once, so no handler or flush runs.</summary>
-    public static void Kill()
+    public static void Kill() => End(KilledCode);
+
+    /// <summary>The same after a failure. A provisioned service restarts after this exit code, but not after a kill.</summary>
+    public static void Abort() => End(1);
+
+    private static void End(int code)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -20,7 +25,7 @@ internal static partial class OwnProcess
         }
 
         // Not SIGKILL: a container's PID 1 ignores its own, and systemd could not tell it from that of the out-of-memory killer.
-        ExitAtOnce(KilledCode);
+        ExitAtOnce(code);
     }
 
     [LibraryImport("libc", EntryPoint = "_exit")]

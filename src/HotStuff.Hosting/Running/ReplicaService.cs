@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
@@ -22,6 +23,7 @@ internal sealed class ReplicaService(
     private const int ExitCodeOfFailure = 1;
 
     private readonly ILogger _log = loggers.CreateLogger(HostedReplica.LogCategory);
+    private PosixSignalRegistration? _hangup;
     private ReplicaIdentity? _identity;
     private HostedReplica? _replica;
     private ReplicaMetrics? _metrics;
@@ -59,6 +61,7 @@ internal sealed class ReplicaService(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
+        _hangup ??= Hangup.IgnoreWithoutTerminal();
         _ = host.ApplicationStopping.Register(() =>
         {
             if (!host.ApplicationStarted.IsCancellationRequested)
@@ -134,6 +137,7 @@ internal sealed class ReplicaService(
         // A replica that is still stopping keeps its keys, and the lock, until the process ends.
         if (_replica is not { Node.WhenStopped.IsCompleted: false })
             Interlocked.Exchange(ref _identity, null)?.Dispose();
+        _hangup?.Dispose();
     }
 
     /// <inheritdoc/>

@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Runtime.InteropServices;
 using System.Text.Unicode;
+using HotStuff.Hosting;
 
 namespace HotStuff.CommandLine;
 
@@ -33,7 +34,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         if (parsed.Action is ParseErrorAction)
             return Fail(Problem(parsed, arguments), ExitCode.BadUsage);
 
-        using var interruption = new Interruption();
+        using var interruption = new Interruption(isService: parsed.CommandResult.Command is NodeCommand or SignerCommand or SeedCommand);
         try
         {
             return await parsed.InvokeAsync(
@@ -93,7 +94,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 
 /// <summary>
 /// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that commands can clean up. A second SIGINT or SIGTERM terminates the
-/// process immediately; its children notice the closed parent pipe.
+/// process immediately; its children notice the closed parent pipe. A service without a terminal ignores SIGHUP.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -101,17 +102,20 @@ internal sealed class Interruption : IDisposable
     private readonly PosixSignalRegistration[] _registrations;
     private readonly WindowsStopEvent? _stopEvent;
 
-    public Interruption()
+    public Interruption(bool isService)
     {
         _registrations =
         [
             PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
             PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
-            PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal),
+            (isService ? Hangup.IgnoreWithoutTerminal() : null) ?? PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal),
         ];
         if (OperatingSystem.IsWindows())
             _stopEvent = new WindowsStopEvent(_source.Cancel);
     }
+
+    /// <summary>The log line of a service that stops. It names the signal, if the process has received one.</summary>
+    public static string StopLine { get; private set; } = "stopping";
 
     public CancellationToken Token => _source.Token;
 
@@ -133,6 +137,7 @@ internal sealed class Interruption : IDisposable
         }
 
         context.Cancel = true;
+        StopLine = $"stopping on {context.Signal}";
         // Cancel off the signal thread, because cancellation callbacks could wait for another signal.
         ThreadPool.QueueUserWorkItem(static source => source.Cancel(), _source, preferLocal: false);
     }

@@ -111,7 +111,7 @@ internal sealed class NodeCommand : HostCommand
                 : ExitCode.Ok;
         }
 
-        log.Information("stopping");
+        log.Information("{Line:l}", Interruption.StopLine);
         try
         {
             await replica.StopAsync(StopBound, CancellationToken.None);

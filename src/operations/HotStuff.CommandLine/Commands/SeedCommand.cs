@@ -79,7 +79,7 @@ internal sealed class SeedCommand : HostCommand
         await seed.WhenRemoved.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (seed.WhenRemoved.IsCompleted)
             log.Information("this seed is no longer a member of the management cluster");
-        log.Information("stopping");
+        log.Information("{Line:l}", Interruption.StopLine);
         return ExitCode.Ok;
     }
 

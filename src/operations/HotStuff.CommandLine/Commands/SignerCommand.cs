@@ -66,7 +66,7 @@ internal sealed class SignerCommand : HostCommand
         await Task.WhenAny(server.WhenFailed, Task.Delay(Timeout.Infinite, stop.Token));
         if (server.WhenFailed.Exception is { InnerException: { } problem })
             throw new ProblemException($"the signing record cannot be written, so the signer cannot sign: {problem.Message}");
-        log.Information("stopping");
+        log.Information("{Line:l}", Interruption.StopLine);
         return ExitCode.Ok;
     }
 

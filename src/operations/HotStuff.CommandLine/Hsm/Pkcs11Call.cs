@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using HotStuff.Hosting;
 using Net.Pkcs11Interop.Common;
 
 namespace HotStuff.CommandLine;
@@ -30,8 +30,7 @@ internal static class Pkcs11Call
         static _ =>
         {
             Console.Error.WriteLine($"hotstuff: the PKCS#11 library has not responded for {TimeoutSeconds} s; check the device");
-            using var self = Process.GetCurrentProcess();
-            self.Kill();
+            OwnProcess.Abort();
         },
         state: null,
         TimeSpan.FromSeconds(TimeoutSeconds),

@@ -21,7 +21,6 @@ public sealed class LoneNodeTests : IAsyncLifetime
     [PlatformTheory(Needs.Unix)]
     [InlineData("TERM")]
     [InlineData("INT")]
-    [InlineData("HUP")]
     public async Task A_node_stops_cleanly_on_a_signal(string signal)
     {
         using var node = HotStuffProcess.Start(Arguments);
@@ -29,6 +28,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
 
         await Processes.SignalAsync(node.Id, signal);
 
+        await Processes.LineWithAsync(node.StandardOutput, $"stopping on SIG{signal}");
         Assert.Contains("stopped", await node.StandardOutput.ReadToEndAsync().WaitAsync(RunningCluster.Bound), StringComparison.Ordinal);
         await node.WaitForExitAsync().WaitAsync(RunningCluster.Bound);
         Assert.Equal(0, node.ExitCode);

@@ -27,6 +27,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         """;
 
     // Omits MemoryDenyWriteExecute, because the JIT compiler needs memory that is writable and executable.
+    // Omits ProtectClock, which before systemd 252 also blocks a token's device. Capabilities and the system call filter protect the clock.
     private const string Sandbox =
         """
         CapabilityBoundingSet=
@@ -34,7 +35,6 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         NoNewPrivileges=yes
         PrivateDevices=yes
         PrivateTmp=yes
-        ProtectClock=yes
         ProtectControlGroups=yes
         ProtectHome=yes
         ProtectHostname=yes
@@ -90,6 +90,8 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         RestartSec=5
         # A node that an operator has killed with pbm stays down. Crashes and signals still cause a restart.
         RestartPreventExitStatus={OwnProcess.KilledCode}
+        # SIGHUP can still end a program while it starts, which systemd would take for a clean exit.
+        RestartForceExitStatus=SIGHUP
         TimeoutStopSec=15
         LimitNOFILE=65536
 
