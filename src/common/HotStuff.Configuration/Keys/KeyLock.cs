@@ -28,7 +28,9 @@ public sealed class KeyLock : IDisposable
         {
             if (ConfigurationFile.IsPipe(keyFile))
                 return new KeyLock(null);
-            var path = (File.ResolveLinkTarget(keyFile, returnFinalTarget: true)?.FullName ?? Path.GetFullPath(keyFile)) + Ending;
+            // Given a bare file name, .NET would resolve a relative link against the root directory.
+            var full = Path.GetFullPath(keyFile);
+            var path = (File.ResolveLinkTarget(full, returnFinalTarget: true)?.FullName ?? full) + Ending;
             // Read access suffices to lock another user's file.
             return new KeyLock(TryOpen(keyFile, path, FileAccess.ReadWrite) ?? TryOpen(keyFile, path, FileAccess.Read));
         }

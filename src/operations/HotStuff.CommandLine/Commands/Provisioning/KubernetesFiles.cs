@@ -13,6 +13,14 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     /// <summary>A StatefulSet labels its pods with its name, a hyphen and a revision hash of up to 10 characters.</summary>
     public const int MaxName = MaxLabel - 11;
 
+    /// <summary>The variables of each container that has the node's volume. The folder of the genesis file is read-only.</summary>
+    public const string NodeEnvironment =
+        $"""
+                env:
+                - name: {EpochMemory.Variable}
+                  value: /data/epochs
+        """;
+
     // Kubernetes' limit for the files of one Secret.
     private const int MaxSecretBytes = 1024 * 1024;
 
@@ -97,18 +105,17 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         ? $"""
                   image: program
                   command: [{program}]
-                  env:
+          {NodeEnvironment}
                   - name: HOTSTUFF__DATA_DIRECTORY
                     value: /data/replica
-                  - name: {EpochMemory.Variable}
-                    value: /data/epochs
+                  # The program's own web server. Microsoft's images default to 8080, which is also the replica's default.
+                  - name: ASPNETCORE_HTTP_PORTS
+                    value: "{machine.WebPort}"
           """
         : $"""
                   image: hotstuff
                   args: [node, --config, {ReplicaMachine.Settings}, --data, /data/replica]
-                  env:
-                  - name: {EpochMemory.Variable}
-                    value: /data/epochs
+          {NodeEnvironment}
           """;
 
     private string Kustomization(string folder)

@@ -35,8 +35,9 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
               - name: restore
                 image: hotstuff
                 imagePullPolicy: IfNotPresent
-                # The last pause lets kubectl exec end before the container does.
-                command: [sh, -c, "until [ -e {Restored} ]; do sleep 1; done; sleep 1"]
+                # An earlier restore counts only while its data is there. The last pause lets kubectl exec end before the container does.
+                command: [sh, -c, "[ -e /data/replica/CURRENT ] || rm -f {Restored}; until [ -e {Restored} ]; do sleep 1; done; sleep 1"]
+        {KubernetesFiles.NodeEnvironment}
                 workingDir: /etc/hotstuff
         {KubernetesFiles.Confinement(ReplicaMachine.Node)}{KubernetesFiles.ArchiveMount(machine)}
 

@@ -53,6 +53,10 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>Where the volume of the backups is mounted; null without daily backups.</summary>
     public string? BackupVolume { get; init; }
 
+    /// <summary>The port for the program's own web server in a pod: 5000, unless the replica or its signer uses that.</summary>
+    public int WebPort => validator.Address.Ports is var ports
+        && new[] { ports.Ops, ports.Consensus, ports.Client, ports.Http, ports.Command, signerPort }.Contains(5000) ? 5010 : 5000;
+
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
