@@ -12,6 +12,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
     private const int DeletionsInFlight = 16;
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
+    private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
     private readonly Payloads _payloads = Payloads.Of(Context.System, Context.Self.Path.Name, config);
     private readonly RequestOrder _writes = new();
 
@@ -30,6 +31,9 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         using var afterDeletions = await _deletions.EnterAsync(persistenceId);
         using var afterWrites = await _writes.EnterAsync(persistenceId);
         var end = await EventsOf(persistenceId).EndAsync(cancellationToken);
+        await _store.Import.CheckAsync(hasData: end.Position > 0, cancellationToken);
+        if (end.Position == 0 && _sharedSpace is not null)
+            await _sharedSpace.CheckEventsAsync(persistenceId, cancellationToken);
         RecoveryReads.Current.End = end;
         _writers.NoteRecovered(persistenceId, end.Position);
         return end.Position;
@@ -120,6 +124,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         async Task<long> HighestAsync()
         {
             using var afterWrites = await _writes.EnterAsync(persistenceId, isShared: true);
+            await _store.Import.CheckAsync(hasData: false, cancellationToken);
             return (await EventsOf(persistenceId).EndAsync(cancellationToken)).Position;
         }
     }
@@ -127,6 +132,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
     private async Task AppendAsync(Append append, CancellationToken cancellation)
     {
         var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
+        await _store.Import.CheckAsync(hasData: false, cancellation);
         try
         {
             await _store.SubmitAsync(command, append.Events.Memory, isKept: false, cancellation);
@@ -138,6 +144,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
                 throw;
         }
 
+        _store.Import.NoteWritten();
         append.Position.CompleteWrite(append.Last);
     }
 

@@ -13,6 +13,7 @@ internal sealed class ChainLease : Lease
 {
     private readonly Lock _lock = new();
     private readonly StoreClient _store;
+    private readonly SharedSpaceGuard? _sharedSpace;
     private readonly TimeProvider _clock;
     private readonly ILoggingAdapter _log;
     private readonly ITimer _expiry;
@@ -34,6 +35,9 @@ internal sealed class ChainLease : Lease
         StoreClient.RequireAtMost(
             EventLimits.LeaseTicks / TimeSpan.TicksPerSecond, (long)Times.HeartbeatTimeout.TotalSeconds, "heartbeat-timeout", "seconds");
         (_store, _log) = (StoreClient.Of(system, settings.LeaseConfig), Logging.GetLogger(system, typeof(ChainLease)));
+        _sharedSpace = SharedSpaceGuard.Of(system, settings.LeaseConfig);
+        if (_sharedSpace is not null)
+            SettingWarnings.Log(system, $"a lease in the space {_store.Space} does not exclude nodes of 0.3.0. {_sharedSpace.Advice}");
         _clock = _store.Clock;
         _holder = NewHolder();
         _expiry = _clock.CreateTimer(_ => ReportIfLost(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -124,6 +128,8 @@ internal sealed class ChainLease : Lease
             return await AskAsync(async timeout =>
             {
                 await previous;
+                if (_sharedSpace is not null)
+                    await _sharedSpace.CheckLeaseAsync(Settings.LeaseName, timeout);
                 return await _store.SubmitAsync(command(), timeout);
             });
         }

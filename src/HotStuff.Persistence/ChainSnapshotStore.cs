@@ -15,6 +15,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     private static readonly TimeSpan FormatCheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
+    private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
     private readonly SnapshotRequests _requests = new(
         Context.Self,
         Payloads.Of(Context.System, Context.Self.Path.Name, config),
@@ -50,7 +51,11 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     {
         if (!StoreClient.IsValidId(persistenceId))
             return null;
+        // The journal's own check comes too late if the import ends between the two reads.
+        await _store.Import.CheckAsync(hasData: false, cancellationToken);
         var info = await SelectAsync(persistenceId, criteria, cancellationToken);
+        if (info is null && _sharedSpace is not null)
+            await _sharedSpace.CheckSnapshotsAsync(persistenceId, cancellationToken);
         RecoveryReads.Current.IsSnapshotCurrent = async () => await SelectAsync(persistenceId, criteria, _store.Stopped) == info;
         if (info is null)
             return null;
@@ -67,6 +72,8 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
             : (await new IndexReader(_store, EventIndex.ById, metadata.PersistenceId).EndAsync(cancellationToken)).Saves;
         try
         {
+            if (!upload.IsImported)
+                await _store.Import.CheckAsync(hasData: saves > 0, cancellationToken);
             await new Blobs(_store).UploadAsync(upload.Bytes, isKept: true, SubmitAsync, cancellationToken);
         }
         catch (StoreException refusal)
@@ -91,6 +98,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     {
         if (!StoreClient.IsValidId(persistenceId))
             return;
+        await _store.Import.CheckAsync(hasData: false, cancellationToken);
         await foreach (var chunk in ListAsync(persistenceId, criteria, cancellationToken).Chunk(DeletionsInFlight))
         {
             await Task.WhenAll(chunk.Select(info => _store.SubmitAsync(

@@ -5,6 +5,8 @@ namespace HotStuff.Persistence;
 /// <param name="deletions">The space's count of deletions at the start of the query.</param>
 internal sealed class DeletionCheck(StoreClient store, long deletions)
 {
+    public const string Setting = "deletion-check";
+
     private const int ReadsInFlight = 256;
 
     private readonly Dictionary<string, long> _returned = [];

@@ -64,6 +64,8 @@ public static class HotStuffPersistence
     {
         ArgumentNullException.ThrowIfNull(builder);
         SetConnection(builder, LeasePath, genesisFile, space, clientKeyFile, grantFile);
+        // No program of 0.3.0 calls this method.
+        builder.AddHocon($"{LeasePath}.{SharedSpaceGuard.Setting} = on", HoconAddMode.Append);
         return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append).WithValidation(root => root.GetConfig(LeasePath));
     }
 

@@ -18,12 +18,22 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private readonly StoreClient _store;
     private readonly Payloads _payloads;
     private readonly EventAdapters _adapters;
+    private readonly SharedSpaceGuard? _sharedSpace;
+    private readonly (bool ById, bool AcrossIds) _isStrict;
 
     internal HotStuffReadJournal(ExtendedActorSystem system, Config config)
     {
         var (persistence, journal) = (Akka.Persistence.Persistence.Instance.Apply(system), config.GetString("write-plugin"));
         journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
         _store = StoreClient.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
+        _sharedSpace = SharedSpaceGuard.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
+        _isStrict = config.GetString(DeletionCheck.Setting) switch
+        {
+            null or "by-id" => (true, false),
+            "all" => (true, true),
+            "none" => (false, false),
+            var other => throw new ConfigurationException($"{DeletionCheck.Setting} is '{other}'; allowed: by-id, all, none"),
+        };
         _payloads = new Payloads(system);
         _adapters = persistence.AdaptersFor(journal);
     }
@@ -36,25 +46,25 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
 
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Events(new(_store, EventIndex.ById, persistenceId, isLive: true), Math.Max(fromSequenceNr, 1), toSequenceNr);
+        Events(Reader(EventIndex.ById, persistenceId, isLive: true), Math.Max(fromSequenceNr, 1), toSequenceNr);
 
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Events(new(_store, EventIndex.ById, persistenceId), Math.Max(fromSequenceNr, 1), toSequenceNr);
+        Events(Reader(EventIndex.ById, persistenceId), Math.Max(fromSequenceNr, 1), toSequenceNr);
 
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset) =>
-        Events(new(_store, EventIndex.ByTag, StoreClient.Checked(tag, "the tag"), isLive: true), After(offset));
+        Events(Reader(EventIndex.ByTag, StoreClient.Checked(tag, "the tag"), isLive: true), After(offset));
 
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset) =>
-        Events(new(_store, EventIndex.ByTag, StoreClient.Checked(tag, "the tag")), After(offset));
+        Events(Reader(EventIndex.ByTag, StoreClient.Checked(tag, "the tag")), After(offset));
 
     /// <inheritdoc/>
-    public Source<EventEnvelope, NotUsed> AllEvents(Offset? offset) => Events(new(_store, EventIndex.All, "", isLive: true), After(offset));
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset? offset) => Events(Reader(EventIndex.All, "", isLive: true), After(offset));
 
     /// <inheritdoc/>
-    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset? offset) => Events(new(_store, EventIndex.All, ""), After(offset));
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset? offset) => Events(Reader(EventIndex.All, ""), After(offset));
 
     private static long After(Offset? offset) => offset switch
     {
@@ -69,8 +79,14 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private static Source<IndexEntry, NotUsed> Entries(IndexReader reader, long first, long last) =>
         Source.From(() => reader.ReadAsync(first, last)).SelectMany(page => page).Buffer(16, OverflowStrategy.Backpressure);
 
+    private IndexReader Reader(EventIndex index, string name, bool isLive = false) => new(_store, index, name, isLive)
+    {
+        IsStrict = index == EventIndex.ById ? _isStrict.ById : _isStrict.AcrossIds,
+        SharedSpace = _sharedSpace,
+    };
+
     private Source<string, NotUsed> Ids(bool isLive) =>
-        Entries(new(_store, EventIndex.Ids, "", isLive), 1, long.MaxValue).Select(entry => entry.Id);
+        Entries(Reader(EventIndex.Ids, "", isLive), 1, long.MaxValue).Select(entry => entry.Id);
 
     private Source<EventEnvelope, NotUsed> Events(IndexReader reader, long first, long last = long.MaxValue) =>
         Entries(reader, first, last).SelectMany(entry =>

@@ -13,6 +13,11 @@ internal sealed record IndexEntry(string Id, long Sequence, EventRecord Record);
 /// <summary>Reads one index in pages. A live reader waits out an outage, and any other fails after the client's timeout.</summary>
 internal sealed class IndexReader(StoreClient store, EventIndex index, string name, bool isLive = false)
 {
+    /// <summary>Whether a reader that is not live fails when a deletion overtakes it, instead of leaving out the deleted events.</summary>
+    public bool IsStrict { get; init; } = true;
+
+    public SharedSpaceGuard? SharedSpace { get; init; }
+
     public async Task<IndexEnd> EndAsync(CancellationToken cancellation)
     {
         var (response, height) = await AskAsync(() => store.ReadAsync(Request(EventOperation.End), cancellation), cancellation);
@@ -27,7 +32,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         using var subscription = isLive ? store.Follower.Subscribe(index, name, last) : null;
         if (subscription is not null)
             await subscription.Started.WaitAsync(cancellation);
-        var end = await EndAsync(cancellation);
+        var end = await AskAsync(CheckedEndAsync, cancellation);
         if (index != EventIndex.ById && first - 1 > end.Position)
         {
             throw new InvalidOperationException(
@@ -46,15 +51,24 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
                 yield break;
             end = await subscription.NextAsync(cancellation);
         }
+
+        async Task<IndexEnd> CheckedEndAsync()
+        {
+            var current = await EndAsync(cancellation);
+            await store.Import.CheckAsync(hasData: current.Position > 0, cancellation);
+            if (current.Position == 0 && SharedSpace is not null)
+                await SharedSpace.CheckDefaultJournalAsync(cancellation);
+            return current;
+        }
     }
 
-    /// <summary>Unless the reader is live, it returns all events that an id had at <paramref name="end"/>, or fails.</summary>
+    /// <summary>A strict reader that is not live returns all events that an id had at <paramref name="end"/>, or fails.</summary>
     public async IAsyncEnumerable<List<IndexEntry>> PagesAsync(
         long first, IndexEnd end, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (isExact, restores) = (index == EventIndex.ById && !isLive, store.Restores);
+        var (isExact, restores) = (index == EventIndex.ById && IsStrict && !isLive, store.Restores);
         first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
-        var acrossIds = index is EventIndex.ByTag or EventIndex.All && !isLive ? new DeletionCheck(store, end.Deletions) : null;
+        var acrossIds = index is EventIndex.ByTag or EventIndex.All && IsStrict && !isLive ? new DeletionCheck(store, end.Deletions) : null;
         var next = FetchAsync(first);
         while (await next is { } page)
         {

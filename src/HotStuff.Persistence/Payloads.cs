@@ -16,13 +16,19 @@ internal readonly record struct Serialized(int SerializerId, string Manifest, by
 /// <summary>Encodes events and snapshots with Akka's serializers: serializer id, manifest, bytes, adapter's manifest, padding.</summary>
 internal sealed class Payloads(ActorSystem system, string? serializerName = null)
 {
-    // Lazy, so that an unknown name fails each write with the reason.
+    // Lazy, so that a class that cannot be loaded fails each write with the reason.
     private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Named(system, serializerName));
 
     /// <summary>Uses the plugin's setting <c>serializer</c>. Akka's default for it must not override a binding of all objects.</summary>
-    public static Payloads Of(ActorSystem system, string pluginId, Config plugin) => new(
-        system,
-        plugin.GetString("serializer") is not "json" and var name ? name : system.Settings.Config.GetString($"{pluginId}.serializer"));
+    public static Payloads Of(ActorSystem system, string pluginId, Config plugin)
+    {
+        var root = system.Settings.Config;
+        var name = plugin.GetString("serializer") is not "json" and var own ? own : root.GetString($"{pluginId}.serializer");
+        if (string.IsNullOrEmpty(name) || root.HasPath($"akka.actor.serializers.{name}") || FromSetup(system, name) is not null)
+            return new Payloads(system, name);
+        SettingWarnings.Log(system, $"{pluginId}.serializer is '{name}', which akka.actor.serializers lacks, so only the bindings apply");
+        return new Payloads(system);
+    }
 
     public WireWriter Write(object value, string? adapterManifest = null, int minBytes = 0)
     {
@@ -50,15 +56,18 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
     // Akka has no public lookup by name.
     public static Serializer Named(ActorSystem system, string name)
     {
-        var (settings, setup) = (system.Settings.Config, system.Settings.Setup.Get<SerializationSetup>().GetOrElse(null!));
-        if (setup?.CreateSerializers((ExtendedActorSystem)system).FirstOrDefault(one => one.Alias == name) is { } own)
-            return own.Serializer;
+        if (FromSetup(system, name) is { } own)
+            return own;
+        var settings = system.Settings.Config;
         if (Type.GetType(settings.GetString($"akka.actor.serializers.{name}") ?? "") is not { } type)
             throw new ConfigurationException($"the plugin's serializer is '{name}', but akka.actor.serializers has no such class");
         var options = settings.GetConfig($"akka.actor.serialization-settings.{name}");
         object[] arguments = options.IsNullOrEmpty() ? [system] : [system, options];
         return (Serializer)Activator.CreateInstance(type, arguments)!;
     }
+
+    private static Serializer? FromSetup(ActorSystem system, string name) => system.Settings.Setup.Get<SerializationSetup>()
+        .GetOrElse(null!)?.CreateSerializers((ExtendedActorSystem)system).FirstOrDefault(one => one.Alias == name)?.Serializer;
 
     private Serialized Serialize(object value) => Serializers.WithTransport((ExtendedActorSystem)system, () =>
     {

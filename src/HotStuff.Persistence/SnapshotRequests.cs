@@ -52,9 +52,9 @@ internal sealed class SnapshotRequests(IActorRef store, Payloads payloads, TimeP
     private SaveSnapshot Serialize(SaveSnapshot save)
     {
         StoreClient.Checked(save.Metadata.PersistenceId, "the persistence id");
-        var bytes = payloads.Write(save.Snapshot);
+        var bytes = payloads.Write(save.Snapshot is StoredItem imported ? imported.Value : save.Snapshot);
         StoreClient.RequireAtMost(EventLimits.SnapshotBytes, bytes.Length, "the snapshot");
-        return new SaveSnapshot(save.Metadata, new Upload(bytes.Memory));
+        return new SaveSnapshot(save.Metadata, new Upload(bytes.Memory, IsImported: save.Snapshot is StoredItem));
     }
 
     private object Deserialize(object response) => response is LoadSnapshotResult { Snapshot: { } found } result
@@ -65,7 +65,7 @@ internal sealed class SnapshotRequests(IActorRef store, Payloads payloads, TimeP
     internal sealed record Admitted(object Request, IActorRef Actor) : INoSerializationVerificationNeeded;
 
     /// <summary>A serialized snapshot.</summary>
-    internal sealed record Upload(ReadOnlyMemory<byte> Bytes)
+    internal sealed record Upload(ReadOnlyMemory<byte> Bytes, bool IsImported)
     {
         public StoreException? Refusal { get; set; }
     }

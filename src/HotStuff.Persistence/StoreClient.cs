@@ -28,11 +28,11 @@ internal sealed class StoreClient
     {
         var setup = system.Settings.Setup.Get<HotStuffClientSetup>().GetOrElse(null!);
         Space = settings.Space ?? system.Name;
-        _client = new(() =>
-        {
-            settings.RefuseUnused(system.Settings.Config, hasOwnClient: setup is not null);
-            return setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient)));
-        });
+        Place = (Space, setup is null ? settings.GenesisFile : null);
+        HasChain = setup is not null || File.Exists(settings.GenesisFile);
+        _client = new(() => setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient))));
+        var ignoresImport = system.Settings.Config.GetBoolean($"{StoreSettings.Section}.{ImportGuard.Setting}");
+        Import = new ImportGuard(this, isDisabled: ignoresImport || RawSystem.Is(system));
         Clock = setup?.Clock ?? TimeProvider.System;
         Follower = new Follower(this);
         var stopped = new CancellationTokenSource();
@@ -43,6 +43,13 @@ internal sealed class StoreClient
     public IHotStuffClient Client => _client.Value;
 
     public string Space { get; }
+
+    /// <summary>Connections with equal places have the same data.</summary>
+    public (string Space, string? GenesisFile) Place { get; }
+
+    public bool HasChain { get; }
+
+    public ImportGuard Import { get; }
 
     public Follower Follower { get; }
 
@@ -59,8 +66,15 @@ internal sealed class StoreClient
         : throw new InvalidOperationException($"the chain's maxCommandBytes is {limit}; the event store needs {2 * HeaderBytes} or more");
 
     /// <inheritdoc cref="StoreSettings.Of"/>
-    public static StoreClient Of(ActorSystem system, params Config?[] plugins) => system.WithExtension<Stores, Provider>()
-        .GetOrAdd(StoreSettings.Of(system.Settings.Config, plugins), static (settings, owner) => new StoreClient(owner, settings), system);
+    public static StoreClient Of(ActorSystem system, params Config?[] plugins)
+    {
+        var (root, hasOwnClient) = (system.Settings.Config, system.Settings.Setup.Get<HotStuffClientSetup>().HasValue);
+        var settings = StoreSettings.Of(root, plugins);
+        // Only the first section is the caller's own. A read journal may take its adapters from a journal of another kind.
+        foreach (var warning in settings.Warnings(root, plugins.FirstOrDefault(), hasOwnClient))
+            SettingWarnings.Log(system, warning);
+        return system.WithExtension<Stores, Provider>().GetOrAdd(settings, static (key, owner) => new StoreClient(owner, key), system);
+    }
 
     /// <summary>Any other id has no data. Its reads must succeed, because failures open the circuit breaker for all actors.</summary>
     public static bool IsValidId(string? id) => id is not null
@@ -148,6 +162,7 @@ internal sealed class StoreClient
         try
         {
             await new IndexReader(this, EventIndex.ById, "").EndAsync(timeout.Token);
+            await Import.CheckAsync(hasData: false, timeout.Token);
             return breaker;
         }
         catch (Exception failure)

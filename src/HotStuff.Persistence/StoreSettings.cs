@@ -9,36 +9,28 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
 {
     public const string Section = "akka.persistence.hotstuff";
 
-    private static readonly string[] Keys = ["space", "genesis-file", "epoch-file", "client-key-file", "grant-file", "tls"];
-
-    private string? UnknownKey { get; init; }
+    private static readonly string[] Keys =
+        ["space", "genesis-file", "epoch-file", "client-key-file", "grant-file", "tls", SharedSpaceGuard.Setting];
 
     /// <summary>Takes each value from the first of the plugins' sections that has it, or else from the shared section.</summary>
     public static StoreSettings Of(Config root, params Config?[] plugins)
     {
         Config?[] sections = [.. plugins, root.GetConfig(Section)];
-        return new(Get("space"), Get("genesis-file"), Get("epoch-file"), Get("client-key-file"), Get("grant-file"), Get("tls"))
-        {
-            // Only the first section is the caller's own. A read journal may take its adapters from a journal of another kind.
-            UnknownKey = PluginSections.OwnKeys(root, plugins.FirstOrDefault()).Except(Keys, StringComparer.Ordinal).FirstOrDefault(),
-        };
+        return new(Get("space"), Get("genesis-file"), Get("epoch-file"), Get("client-key-file"), Get("grant-file"), Get("tls"));
 
         string? Get(string key) => sections.Select(section => section?.GetString(key)).FirstOrDefault(value => value is not null)
             is { Length: > 0 } found ? found : null;
     }
 
-    /// <summary>Throws for a setting that would have no effect.</summary>
-    public void RefuseUnused(Config root, bool hasOwnClient)
+    /// <summary>Describes the settings that have no effect. They are no errors, because programs of 0.3.0 run with them.</summary>
+    public IEnumerable<string> Warnings(Config root, Config? plugin, bool hasOwnClient)
     {
-        if (UnknownKey is not null)
-            throw new ConfigurationException($"the section of a HotStuff plugin has the key {UnknownKey}, which is not a setting");
-        if (PluginSections.Keys(root.GetConfig(Section)).Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
-            throw new ConfigurationException($"{Section}.{unknown} is not a setting; this section has: {string.Join(", ", Keys)}");
+        foreach (var key in PluginSections.OwnKeys(root, plugin).Except(Keys, StringComparer.Ordinal))
+            yield return $"a HotStuff plugin ignores {key}, which is not a setting; besides Akka's, it has: {string.Join(", ", Keys)}";
+        foreach (var key in PluginSections.Keys(root.GetConfig(Section)).Except(Keys.Append(ImportGuard.Setting), StringComparer.Ordinal))
+            yield return $"{Section}.{key} is not a setting, and is ignored; this section has: {string.Join(", ", Keys)}";
         if (hasOwnClient && this != Of(root) with { Space = Space })
-        {
-            throw new ConfigurationException(
-                $"all plugins use the client of {nameof(HotStuffClientSetup)}, so a plugin's section may set space, but no connection");
-        }
+            yield return $"all plugins use the client of {nameof(HotStuffClientSetup)}, so the connection in a plugin's section is ignored";
     }
 
     /// <summary>Reads the files. The caller disposes the credentials.</summary>

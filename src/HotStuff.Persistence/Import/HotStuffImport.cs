@@ -8,11 +8,14 @@ public static class HotStuffImport
     /// <summary>
     /// Copies events, tags, timestamps, highest sequence numbers and snapshots into an empty space, compares both sides, and translates
     /// offsets. The application must be stopped. After an interruption, call it again: it checks what is there and copies the rest.
+    /// Until it has succeeded, recoveries, writes and queries in the space fail.
     /// </summary>
     /// <param name="system">Has the settings of the old plugins and of the chain, and the application's serializers.</param>
     /// <param name="options">Names the old plugins.</param>
     /// <param name="cancellationToken">Interrupts the import.</param>
-    /// <exception cref="InvalidDataException">The sides differ, the chain cannot store some data, or a tag or offset is wrong.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The sides differ, the chain cannot store some data, a tag or offset is wrong, or no snapshot replaces deleted events.
+    /// </exception>
     public static Task<ImportResult> RunAsync(ActorSystem system, ImportOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(system);

@@ -38,6 +38,12 @@ public sealed class ImportOptions
     /// <summary>The positions to translate.</summary>
     public IReadOnlyList<ProjectionOffset> Offsets { get; init; } = [];
 
+    /// <summary>
+    /// Called for each id whose deleted events no snapshot replaces. The import fails unless it returns true, which confirms that the actor
+    /// does not need those events, or keeps its snapshots in a store that stays. Calls do not overlap.
+    /// </summary>
+    public Func<string, bool>? AllowMissingSnapshot { get; init; }
+
     /// <summary>Called at the start and end of each step, and about once a second in between. Calls do not overlap.</summary>
     public Action<ImportProgress>? Progress { get; init; }
 }

@@ -29,13 +29,18 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
             _ids.Add(id);
         if (_ids.Count == 0 && !await SourceEventsAsync().AnyAsync(cancellation))
             throw new InvalidDataException($"{options.Journal} has no events, and no persistence ids were given; check its settings");
+        await _writer.BeginAsync();
         await Queries.ValidateAsync();
-        var events = await CopyEventsAsync();
+        var deleted = new DeletedEvents(_source, options);
+        var events = await CopyEventsAsync(deleted);
 
         // Adds ids that only the query of events has shown, and ids that are not from the source, for the comparison to find.
         await foreach (var id in _chain.IdsAsync())
             _ids.Add(id);
-        await ForEachIdAsync("copying snapshots and highest numbers", CopyAsync);
+        await ForEachIdAsync("copying highest numbers", async id => await deleted.CheckAsync(id, await CopyHighestAsync(id), cancellation));
+        // Before any snapshot is copied, so that the next run may name another snapshot store.
+        deleted.RequireConsent();
+        await ForEachIdAsync("copying snapshots", CopySnapshotsAsync);
 
         var tagged = await CompareEventsAsync(events);
         var snapshots = 0L;
@@ -43,7 +48,9 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
         var offsets = new List<ProjectionOffset>();
         foreach (var position in options.Offsets)
             offsets.Add(await TranslateAsync(position, events));
-        return new ImportResult(await _chain.IdsAsync().LongCountAsync(cancellation), events, tagged, snapshots, offsets);
+        var ids = await _chain.IdsAsync().LongCountAsync(cancellation);
+        await _writer.FinishAsync();
+        return new ImportResult(ids, events, tagged, snapshots, offsets);
     }
 
     private static InvalidDataException Conflict() =>
@@ -52,13 +59,14 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     private IAsyncEnumerable<StoredItem> SourceEventsAsync() =>
         options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : Queries.EventsAsync();
 
-    private async Task<long> CopyEventsAsync()
+    private async Task<long> CopyEventsAsync(DeletedEvents deleted)
     {
         // The last command of a killed import may still run after this one has read the end.
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var (step, end) = (new ImportStep(options.Progress, "copying events"), await _writer.EndAsync());
-            var missing = _comparison.MissingAsync("events", ImportWriter.CheckOrderAsync(SourceEventsAsync()), _chain.AllAsync(), step);
+            var source = ImportWriter.CheckOrderAsync(SourceEventsAsync()).Select(deleted.Note);
+            var missing = _comparison.MissingAsync("events", source, _chain.AllAsync(), step);
             if (await _writer.TryAppendAsync(missing, end, step))
                 return step.Finish();
         }
@@ -66,11 +74,16 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
         throw Conflict();
     }
 
-    private async Task CopyAsync(string id)
+    private async Task<long> CopyHighestAsync(string id)
     {
         var highest = await _source.HighestAsync(id);
         if (highest > await _chain.HighestAsync(id) && !await _writer.TryRaiseHighestAsync(id, highest))
             throw Conflict();
+        return highest;
+    }
+
+    private async Task CopySnapshotsAsync(string id)
+    {
         await foreach (var snapshot in _comparison.MissingAsync("snapshots", _source.SnapshotsAsync(id), _chain.SnapshotsAsync(id)))
             await _writer.SaveAsync(snapshot);
     }

@@ -11,6 +11,7 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
 
     private readonly StoreClient _store = StoreClient.Of(system, PluginSections.Journal(system.Settings.Config, journalId));
     private readonly Payloads _payloads = Payloads.Of(system, journalId, PluginSections.Journal(system.Settings.Config, journalId));
+    private volatile bool _isMarked;
 
     /// <summary>The replicas check this too, but do not name the event.</summary>
     public static async IAsyncEnumerable<StoredItem> CheckOrderAsync(IAsyncEnumerable<StoredItem> events)
@@ -27,13 +28,22 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
 
     public async Task<long> EndAsync() => (await new IndexReader(_store, EventIndex.All, "").EndAsync(cancellation)).Position;
 
+    /// <summary>A space with data is marked only before a write, so that a mistaken import does not stop its application.</summary>
+    public async Task BeginAsync()
+    {
+        if ((await new IndexReader(_store, EventIndex.Ids, "").EndAsync(cancellation)).Position == 0)
+            await MarkAsync();
+    }
+
+    public Task FinishAsync() => TrySubmitAsync(new ImportMark(_store).ClearAsync);
+
     /// <summary>Returns false if somebody else has written to the space.</summary>
     public async Task<bool> TryAppendAsync(IAsyncEnumerable<StoredItem> events, long offset, ImportStep step)
     {
         await foreach (var (batch, count) in BatchesAsync(events))
         {
             var command = _store.Request(EventOperation.Import, "").Number(offset);
-            if (!await TrySubmitAsync(timeout => _store.SubmitAsync(command, batch.Memory, isKept: false, timeout)))
+            if (!await TryWriteAsync(timeout => _store.SubmitAsync(command, batch.Memory, isKept: false, timeout)))
                 return false;
             offset += count;
             step.Add(count);
@@ -43,12 +53,13 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
     }
 
     public Task<bool> TryRaiseHighestAsync(string id, long highest) => StoreClient.IsValidId(id)
-        ? TrySubmitAsync(timeout => _store.SubmitAsync(_store.Request(EventOperation.ImportHighest, id).Number(highest), timeout))
+        ? TryWriteAsync(timeout => _store.SubmitAsync(_store.Request(EventOperation.ImportHighest, id).Number(highest), timeout))
         : throw new InvalidDataException($"the persistence id \"{id}\" is not valid text of at most {EventLimits.NameBytes} bytes");
 
     public async Task SaveAsync(StoredItem snapshot)
     {
-        var save = new SaveSnapshot(new(snapshot.Id, snapshot.Sequence, new DateTime(snapshot.Ticks, DateTimeKind.Utc)), snapshot.Value);
+        await MarkAsync();
+        var save = new SaveSnapshot(new(snapshot.Id, snapshot.Sequence, new DateTime(snapshot.Ticks, DateTimeKind.Utc)), snapshot);
         var store = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(snapshotStoreId);
         if (await store.Ask(save, PluginReader.Timeout, cancellation) is SaveSnapshotFailure { Cause: var cause })
             throw new InvalidDataException($"snapshot {snapshot} could not be stored: {cause.Message}", cause);
@@ -91,6 +102,14 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
         {
             throw new InvalidDataException($"event {one} cannot be stored: {rejection.Message}", rejection);
         }
+    }
+
+    private async Task MarkAsync() => _isMarked = _isMarked || await TrySubmitAsync(new ImportMark(_store).SetAsync);
+
+    private async Task<bool> TryWriteAsync(Func<CancellationToken, Task> submit)
+    {
+        await MarkAsync();
+        return await TrySubmitAsync(submit);
     }
 
     private async Task<bool> TrySubmitAsync(Func<CancellationToken, Task> submit)

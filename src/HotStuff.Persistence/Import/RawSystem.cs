@@ -20,6 +20,8 @@ internal static class RawSystem
     // Akka's modules use these serializer ids. Sharding, for example, has stored events even if the importing system does not load it.
     private const int ReservedIds = 41;
 
+    public static bool Is(ActorSystem system) => system.Settings.Config.HasPath(TargetQueries);
+
     public static ActorSystem Create(ActorSystem application, string sourceJournal, string targetJournal)
     {
         var original = application.Settings.Config;

@@ -141,18 +141,28 @@ public sealed class RaceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("t", 1, "1 3")]
-    [InlineData("t", 2, null)]
-    [InlineData(null, 2, null)]
+    [InlineData("all", "tag", 1, "1 3")]
+    [InlineData("all", "tag", 2, null)]
+    [InlineData("all", "events", 2, null)]
+    [InlineData(null, "tag", 2, "1 3")]
+    [InlineData(null, "events", 2, "1 3")]
+    [InlineData(null, "id", 2, null)]
+    [InlineData("none", "id", 2, "1 3")]
     [Trait("Run", "long")]
-    public async Task A_current_query_over_all_ids_fails_only_if_a_deletion_overtakes_it(string? tag, int deleted, string? expected)
+    public async Task A_current_query_fails_only_if_it_is_checked_and_a_deletion_overtakes_it(string? check, string kind, int deleted, string? expected)
     {
+        await using var app = new App(_link, check is null ? "" : $"{HotStuffReadJournal.Identifier}.deletion-check = {check}");
         var (entity, numbers) = (await _other.RecoverAsync("a"), (string?)null);
         await entity.PersistAsync(new Tagged(new byte[300_000], ["t"]), new Tagged("x", [deleted == 2 ? "t" : "u"]), new Tagged("x", ["t"]));
         _link.Interrupt(EventOperation.Page, () => entity.RunAsync(actor => actor.DeleteMessages(deleted)));
-        var query = tag is null ? _app.Queries.CurrentAllEvents(null) : _app.Queries.CurrentEventsByTag(tag, null);
+        var query = kind switch
+        {
+            "id" => app.Queries.CurrentEventsByPersistenceId("a", 1, 3),
+            "tag" => app.Queries.CurrentEventsByTag("t", null),
+            _ => app.Queries.CurrentAllEvents(null),
+        };
 
-        var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await _app.AllAsync(query.Select(one => one.SequenceNr))));
+        var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await app.AllAsync(query.Select(one => one.SequenceNr))));
 
         Assert.Contains(expected ?? "events of a were deleted", failure?.Message ?? numbers);
     }

@@ -1,4 +1,5 @@
 using Akka.Coordination;
+using Akka.Event;
 using Akka.Hosting;
 using Akka.Serialization;
 using HotStuff.Client;
@@ -36,14 +37,21 @@ public sealed class SettingsTests
     [InlineData("journal.hotstuff.serialiser = json", "serialiser, which is not a setting")]
     [InlineData("snapshot-store.hotstuff.spaec = other", "spaec, which is not a setting")]
     [InlineData("journal.hotstuff.genesis-file = other.json", "HotStuffClientSetup")]
-    public async Task A_setting_that_cannot_be_honored_is_refused(string setting, string reason)
+    public async Task A_setting_without_effect_gets_a_warning_and_the_application_runs(string setting, string reason)
     {
-        await using var app = new App(_chain, $"akka.persistence.{setting}");
-        var outcome = "";
+        await using var app = new App(_chain, $"akka {{ loglevel = WARNING, stdout-loglevel = OFF }}\nakka.persistence.{setting}");
+        var warning = app.System.ActorOf(Props.Empty).Ask<Warning>(asker => app.System.EventStream.Subscribe(asker, typeof(Warning)), Eventually.Deadline, default);
 
-        var failure = await Record.ExceptionAsync(async () => outcome = await (await app.RecoverAsync("a")).PersistAsync("event"));
+        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync("event"));
+        Assert.Contains(reason, $"{(await warning).Message}");
+    }
 
-        Assert.Contains(reason, failure?.Message ?? outcome);
+    [Fact]
+    public async Task A_serializer_whose_class_is_missing_is_not_bypassed()
+    {
+        await using var app = new App(_chain, "akka.actor.serializers.secret = Missing\nakka.persistence.journal.hotstuff.serializer = secret");
+
+        Assert.Contains("no such class", await (await app.RecoverAsync("a")).PersistAsync("event"));
     }
 
     [Fact]

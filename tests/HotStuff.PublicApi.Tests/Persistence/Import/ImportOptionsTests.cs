@@ -100,9 +100,73 @@ public sealed class ImportOptionsTests : IAsyncLifetime
         await Assert.ThrowsAsync<ArgumentException>(() => ImportAsync([], [], target: "inmem"));
     }
 
+    [Theory]
+    [InlineData("Acquire")]
+    [InlineData("Import")]
+    [InlineData("ReplaceSnapshot")]
+    public async Task No_application_runs_until_an_interrupted_import_has_finished(string fatal)
+    {
+        await _old.SaveAsync("a", 2, day: 1, "state");
+        var early = await _app.RecoverAsync("early");
+        _link.Interrupt(Enum.Parse<EventOperation>(fatal), () => throw new IOException("killed"));
+        await Assert.ThrowsAnyAsync<Exception>(() => ImportAsync([], []));
+
+        string[] outcomes =
+        [
+            (await Assert.ThrowsAsync<StoreException>(() => _app.RecoverAsync("a"))).Message,
+            (await Assert.ThrowsAsync<StoreException>(() => _app.AllAsync(_app.Queries.AllEvents(null)))).Message,
+            $"{await _app.Journal.Ask<object>(asker => new ReplayMessages(1, 9, 9, "a", asker), Eventually.Deadline, default)}",
+            await early.RunAsync(actor => actor.SaveSnapshot("state")),
+            await early.RunAsync(actor => actor.DeleteSnapshot(0)),
+            await early.RunAsync(actor => actor.DeleteMessages(long.MaxValue)),
+            await early.PersistAsync("event"),
+        ];
+        Assert.All(outcomes, outcome => Assert.Contains("has not finished", outcome));
+        Assert.Equal(PersistenceHealthStatus.Unhealthy, await _app.HealthAsync());
+        await using var ignoring = new App(_link, "akka.persistence.hotstuff.ignore-unfinished-import = on");
+        Assert.Empty((await ignoring.RecoverAsync("new")).Events);
+
+        await ImportAsync([], []);
+        // A delayed copy of the mark has no effect.
+        await _link.Chain.SubmitAsync(_link.Requests.Single(one => one.Operation == EventOperation.Acquire).Bytes);
+        Assert.True(await _app.RecoverAsync("a") is { Snapshot: "state", Events: [Pair(1, 2)] });
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_mistaken_import_does_not_stop_the_application_of_its_target(int deleted)
+    {
+        var entity = await _app.RecoverAsync("mine");
+        await entity.PersistAsync("event");
+        await entity.RunAsync(actor => actor.DeleteMessages(deleted));
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([], []));
+
+        await using var restarted = new App(_link, SettingsTests.Secret);
+        Assert.Equal(1, (await restarted.RecoverAsync("mine")).Highest);
+    }
+
+    [Fact]
+    public async Task Deleted_events_need_a_snapshot_or_consent()
+    {
+        var (a, b) = (await _old.RecoverAsync("a"), await _old.RecoverAsync("b"));
+        await _old.SaveAsync("a", 1, day: 1, "too old");
+        await a.RunAsync(actor => actor.DeleteMessages(2));
+        await b.PersistAsync("event");
+        await b.RunAsync(actor => actor.DeleteMessages(1));
+
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([], []));
+
+        Assert.Contains("of \"a\" (2 to 2), \"b\" (1 to 1).", failure.Message);
+        await Assert.ThrowsAsync<StoreException>(() => _app.RecoverAsync("a"));
+        await _old.SaveAsync("a", 2, day: 1, "state");
+        Assert.Equal(2, (await ImportAsync([], [], allowed: "b")).Snapshots);
+    }
+
     private bool IsReadable(EventOperation operation) => _link.Requests.Any(one => one.Operation == operation && one.Bytes.Span.IndexOf("Left"u8) >= 0);
 
-    private Task<ImportResult> ImportAsync(string[] tags, ProjectionOffset[] offsets, string target = "hotstuff") =>
+    private Task<ImportResult> ImportAsync(string[] tags, ProjectionOffset[] offsets, string target = "hotstuff", string? allowed = null) =>
         HotStuffImport.RunAsync(_app.System, new ImportOptions
         {
             Journal = "old-journal",
@@ -110,6 +174,7 @@ public sealed class ImportOptionsTests : IAsyncLifetime
             ReadJournal = "tagless",
             PersistenceIds = ["b"],
             Tags = tags,
+            AllowMissingSnapshot = id => id == allowed,
             Offsets = offsets,
             TargetJournal = $"akka.persistence.journal.{target}",
             TargetSnapshotStore = $"akka.persistence.snapshot-store.{target}",

@@ -173,6 +173,7 @@ public sealed class ImportTests : IAsyncLifetime
             ReadJournal = queries,
             PersistenceIds = queries is null ? Ids : Ids[2..],
             Tags = [],
+            AllowMissingSnapshot = id => id == "unused",
             Offsets = offsets ?? [],
             Progress = progress,
         }).Soon();

@@ -1,0 +1,64 @@
+using Akka.Configuration;
+using Akka.Coordination;
+using HotStuff.Client;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Persistence.Tests;
+
+/// <summary>Version 0.3.0 has stored everything in the shared space, whatever the sections of the plugins said.</summary>
+public sealed class SharedSpaceTests : IAsyncLifetime
+{
+    private const string Confirmed = "akka.persistence.hotstuff.ignore-shared-space = on";
+
+    private readonly InMemoryClient _chain = new(new EventStore());
+
+    public async Task InitializeAsync()
+    {
+        await using var old = new App(_chain);
+        await (await old.RecoverAsync("a")).PersistAsync("event");
+        Assert.True(await old.SaveAsync("a", 1, day: 1, "state") && await old.Lease("old").Acquire());
+    }
+
+    public Task DisposeAsync() => _chain.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task The_default_journal_does_not_start_empty_until_that_is_confirmed()
+    {
+        const string Own = "akka.persistence.journal.hotstuff.space = own";
+        await using App app = new(_chain, Own), confirmed = new(_chain, $"{Own}\n{Confirmed}");
+
+        Assert.Contains("ignore-shared-space", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("new"))).Message);
+        await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentAllEvents(null)));
+        Assert.Equal("ok", await (await confirmed.RecoverAsync("new")).PersistAsync("event"));
+
+        // Like an application that has run with 0.4.0, it now needs no setting.
+        Assert.Empty((await app.RecoverAsync("a")).Events);
+    }
+
+    [Fact]
+    public async Task Other_plugins_fail_only_for_ids_whose_data_is_in_the_shared_space()
+    {
+        await using var app = new App(_chain, """
+            akka.persistence.snapshot-store.hotstuff.space = own
+            second { class = "HotStuff.Persistence.ChainJournal, HotStuff.Persistence", space = own }
+            """);
+
+        Assert.Contains("snapshots of a", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("a"))).Message);
+        Assert.Null((await app.RecoverAsync("new")).Snapshot);
+        Assert.IsType<ReplayMessagesFailure>(await ReplayAsync("a"));
+        Assert.IsType<RecoverySuccess>(await ReplayAsync("new"));
+
+        Task<object> ReplayAsync(string id) => Akka.Persistence.Persistence.Instance.Apply(app.System).JournalFor("second")
+            .Ask<object>(asker => new ReplayMessages(1, 9, 9, id, asker), Eventually.Deadline, default);
+    }
+
+    [Fact]
+    public async Task A_lease_of_an_old_node_is_not_taken_again_in_another_space()
+    {
+        const string Own = "akka.coordination.lease.hotstuff.space = own";
+        await using App app = new(_chain, Own), confirmed = new(_chain, $"{Own}\n{Confirmed}");
+
+        Assert.Contains("ignore-shared-space", (await Assert.ThrowsAsync<LeaseException>(() => app.Lease("new").Acquire())).Message);
+        Assert.True(await confirmed.Lease("new").Acquire());
+    }
+}
