@@ -13,7 +13,8 @@ namespace HotStuff.Hosting;
 
 /// <summary>One subscriber's stream of server-sent events.</summary>
 /// <remarks>A browser never reconnects after a status other than 200. So only permanent errors get one.</remarks>
-internal sealed class ChangeStream(HttpContext http, CallerAddress address, StreamLimits limits, CancellationTokenSource end)
+internal sealed class ChangeStream(
+    HttpContext http, CallerAddress address, StreamLimits limits, bool hasPositionEvents, CancellationTokenSource end)
 {
     // The server copies what is written, so a stalled subscriber holds only this much beyond the server's own buffer.
     private const int SliceBytes = 16 * 1024;
@@ -28,14 +29,13 @@ internal sealed class ChangeStream(HttpContext http, CallerAddress address, Stre
     private static readonly byte[] NoEvent = "\n"u8.ToArray();
     private static readonly byte[] PositionEvent = "event: feed-position\ndata: {}\n\n"u8.ToArray();
 
-    // Some EventSource libraries ignore an id without data. Only an EventSource gets an event, because it drops those without a listener.
-    // Released programs that parse the stream themselves take each event for a change.
-    private readonly byte[] _afterId = IsEventSource(http.Request.Headers) ? PositionEvent : NoEvent;
+    // Some libraries ignore an id without data. Others take each event for a change, and their headers do not tell them apart.
+    private readonly byte[] _afterId = hasPositionEvents ? PositionEvent : NoEvent;
     private readonly IHotStuffClient _client = http.RequestServices.GetRequiredService<TypedClient>().Client;
     private readonly TimeProvider _time = http.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
     private readonly CancellationToken _ended = end.Token;
 
-    public static async Task ServeAsync(HttpContext http, string? parameter, StreamLimits limits)
+    public static async Task ServeAsync(HttpContext http, string? parameter, bool hasPositionEvents, StreamLimits limits)
     {
         var given = http.Request.Headers["Last-Event-ID"].Append(parameter).FirstOrDefault(one => one?.Length > 0);
         var after = default(ChangePosition);
@@ -50,7 +50,7 @@ internal sealed class ChangeStream(HttpContext http, CallerAddress address, Stre
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         CallerAddress address = http.Connection.RemoteIpAddress;
-        var stream = new ChangeStream(http, address, limits, end);
+        var stream = new ChangeStream(http, address, limits, hasPositionEvents, end);
         try
         {
             await (limits.TryAdd(address, end) ? stream.RunAsync(given is null ? null : after) : stream.TurnAwayAsync());
@@ -163,10 +163,6 @@ internal sealed class ChangeStream(HttpContext http, CallerAddress address, Stre
 
         await task;
     }
-
-    /// <summary>Whether a request has the headers that the HTML standard gives to an EventSource.</summary>
-    private static bool IsEventSource(IHeaderDictionary headers) =>
-        headers.Accept == "text/event-stream" && headers.CacheControl == "no-cache";
 
     private async Task WriteAsync(ReadOnlyMemory<byte> text, ReadOnlyMemory<byte> ending = default)
     {

@@ -66,7 +66,8 @@ public static class HotStuffWebExtensions
             routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(created.Dispose);
             return created;
         });
-        return routes.MapGet(pattern, (HttpContext http, string? after) => ChangeStream.ServeAsync(http, after, limits.Value))
+        return routes.MapGet(pattern, (HttpContext http, string? after, bool? positionEvents) =>
+                ChangeStream.ServeAsync(http, after, positionEvents ?? false, limits.Value))
             .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status403Forbidden)

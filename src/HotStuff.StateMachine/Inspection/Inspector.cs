@@ -97,7 +97,13 @@ internal sealed class Inspector
         command => command.Bytes.Length,
         command => Paging.CursorAt(command.Position),
         command => WithCommand(
-            new JsonObject { ["position"] = command.Position, ["session"] = command.Session.ToHex(), ["sequence"] = command.Sequence },
+            new JsonObject
+            {
+                ["position"] = command.Position,
+                ["session"] = command.Session.ToHex(),
+                ["client"] = command.Session.ToString(),
+                ["sequence"] = command.Sequence,
+            },
             Excerpt.Of(command.Bytes.Span, paging.MaxItemBytes),
             isEpochChange: command.Session == EpochChange.Client));
 
@@ -173,6 +179,7 @@ internal sealed class Inspector
             ["caller"] = refused.Caller,
             ["authority"] = refused.Authority,
             ["session"] = refused.Session?.ToHex(),
+            ["client"] = refused.Session?.ToString(),
             ["outcome"] = refused.Reason.Outcome,
             ["code"] = refused.Reason.Code,
             ["detail"] = refused.Reason.Detail,

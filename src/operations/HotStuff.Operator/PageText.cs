@@ -12,13 +12,13 @@ internal static class PageText
 
     private const int AuthorityDigits = 8;
 
-    /// <summary>Columns without any value are left out.</summary>
+    /// <summary>Columns without any value are left out, and so is the hash of the session.</summary>
     public static IEnumerable<string> Lines(JsonNode page)
     {
         JsonObject[] items = [.. ((page as JsonObject)?["items"] as JsonArray ?? []).OfType<JsonObject>()];
         var names = items.OrderByDescending(item => item.Count).SelectMany(item => item.Select(field => field.Key))
             .Distinct(StringComparer.Ordinal)
-            .Where(name => Array.Exists(items, item => item[name] is not (null or JsonArray { Count: 0 })))
+            .Where(name => name != "client" && Array.Exists(items, item => item[name] is not (null or JsonArray { Count: 0 })))
             .ToArray();
         if (names.Length == 0)
             return [];

@@ -74,14 +74,14 @@ public sealed class ChangeStreamTests
     }
 
     [Theory]
-    [InlineData(true, "feed-position 0, Stock 1, feed-position 1")]
-    [InlineData(false, "Stock 1")]
-    public async Task Only_an_EventSource_gets_each_position_in_an_event_with_data(bool isEventSource, string expected)
+    [InlineData("?positionEvents=true", "feed-position 0, Stock 1, feed-position 1")]
+    [InlineData("", "Stock 1")]
+    public async Task Positions_come_in_events_with_data_only_on_request(string query, string expected)
     {
         await using var host = await WebHost.StartAsync(_chain);
         host.Http.DefaultRequestHeaders.Add("Accept", "text/event-stream");
-        host.Http.DefaultRequestHeaders.CacheControl = isEventSource ? new() { NoCache = true } : null;
-        await using var stream = await host.Http.GetStreamAsync(new Uri("/changes", UriKind.Relative));
+        host.Http.DefaultRequestHeaders.CacheControl = new() { NoCache = true };
+        await using var stream = await host.Http.GetStreamAsync(new Uri($"/changes{query}", UriKind.Relative));
 
         await StockAsync(1);
 

@@ -174,6 +174,9 @@ public sealed class InspectionTests
         Assert.DoesNotContain(text, line => line.Any(char.IsControl));
         Assert.Single(await ItemsAsync("inspect refusals -w audit"));
         Assert.Single(await ItemsAsync($"inspect refusals -w {refusals[2]!["session"]}"));
+        Assert.Single(await ItemsAsync($"inspect refusals -w {refusals[2]!["client"]}"));
+        Assert.All(block, command => Assert.Equal(8, ((string?)command!["client"])?.Length));
+        Assert.DoesNotContain("client", text[0], StringComparison.Ordinal);
         Assert.Contains("the index is 'x'", (await Assert.ThrowsAsync<CommandProblemException>(() => ItemsAsync("inspect rows items -i x"))).Message, StringComparison.Ordinal);
         Assert.Contains(block, command => (string?)command!["name"] == "Stock" && (int?)command["command"]!["count"] == 2000);
         Assert.Contains(

@@ -78,6 +78,9 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.Contains("the same results and states", (await HotStuffProcess.RunAsync(["rehearse", Program, Program, .. chain])).Succeeded(), StringComparison.Ordinal);
         var commands = _folder.File("commands.jsonl");
         (await HotStuffProcess.RunAsync("audit", _folder.File("archive"), "--genesis", chain[^1], "--program", Program, "--export", commands)).Succeeded();
+        var ofClients = await HotStuffProcess.RunAsync("audit", _folder.File("archive"), "--genesis", chain[^1], "--program", Program, "--export", "-", "--clients-only");
+        var byKind = (await File.ReadAllLinesAsync(commands)).ToLookup(line => (string?)JsonNode.Parse(line)!["kind"]);
+        Assert.Equal(byKind["command"], ofClients.Output.TrimEnd().Split('\n'));
         Assert.Contains(await File.ReadAllLinesAsync(commands), line => JsonNode.Parse(line)!["code"]?.ToString() == "NoSuchLot");
         var counter = Path.Combine(Checkout.OutputOf("samples/Counter"), "Counter.dll");
         Assert.Matches(

@@ -21,6 +21,8 @@ internal sealed class AuditCommand : FileCommand
     private readonly Option<string?> _export = NewOption.FileOrPipe(
         "--export", "Writes each command with time, caller and result to a new file, as JSON Lines; - for standard output");
 
+    private readonly Option<bool> _clientsOnly = NewOption.Flag("--clients-only", "Leaves timers and starts of versions out of --export");
+
     private readonly Option<string?> _backup = NewOption.FileOrPipe(
         "--backup", "Begins at this backup instead of at genesis; - for standard input");
 
@@ -30,7 +32,7 @@ internal sealed class AuditCommand : FileCommand
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
-        Add(_genesis, _program, _keyValue, _machine, _export, _backup, _minHeight);
+        Add(_genesis, _program, _keyValue, _machine, _export, _clientsOnly, _backup, _minHeight);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -56,9 +58,12 @@ internal sealed class AuditCommand : FileCommand
                 ?? throw ProblemException.Usage("--export needs --program, --key-value or --machine, because results come from execution");
         }
 
+        using var filter = arguments.GetValue(_clientsOnly)
+            ? new ClientExport(export ?? throw ProblemException.Usage("--clients-only needs --export"))
+            : null;
         var plan = new AuditPlan(genesis, Array.ConvertAll(archives, Path.GetFullPath))
         {
-            ExportFile = export,
+            ExportFile = filter?.FullFile ?? export,
             BackupFile = arguments.GetValue(_backup) is { } backup ? Path.GetFullPath(await files.BackupAsync(backup)) : null,
             MinHeight = arguments.GetValue(_minHeight) ?? 0,
             Progress = files.Progress,
@@ -66,6 +71,7 @@ internal sealed class AuditCommand : FileCommand
         var report = program is not null ? await program.RunAsync(plan, cancellationToken)
             : machine is not null ? plan.Run(BuiltInMachines.Create(machine))
             : plan.Verify();
+        filter?.Complete(cancellationToken);
         await files.DeliverAsync();
         files.Report(report.TrimEnd());
         return ExitCode.Ok;

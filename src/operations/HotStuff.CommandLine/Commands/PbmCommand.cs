@@ -72,6 +72,16 @@ internal sealed class PbmCommand : HostCommand
                 $"the node is '{first}'{(problem is null ? "" : $", {problem}")}; allowed: HOST:PORT, PORT from 1 to 65535");
     }
 
+    /// <summary>
+    /// Chooses the node in an operator's folder of 0.3.0. There, 0.3.0 called the local node and needed --trust, but 0.4.0 called r0. A
+    /// command such as kill must not reach the wrong one.
+    /// </summary>
+    internal static (string Host, int Port) WithoutNodeAddress((string Host, int Port) first, bool hasTrustOption) =>
+        first.Host == DefaultHost ? first
+        : hasTrustOption ? (DefaultHost, PortPlan.Default.Of(0).Command)
+        : throw ProblemException.Usage(
+            "this folder does not name your node: write its HOST:PORT to the file node.address, or pass HOST:PORT or --replica");
+
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var words = arguments.GetValue(_words) ?? [];
@@ -104,6 +114,8 @@ internal sealed class PbmCommand : HostCommand
             var isLocal = tls is null && folder.FindToken(validator.Address.Host) is null;
             (host, port) = (isLocal ? DefaultHost : validator.Address.Host, validator.Address.Ports.Command);
             expected = isChosen ? (validator.Replica, chain) : null;
+            if (!isChosen && tls is not null)
+                (host, port) = WithoutNodeAddress((host, port), arguments.IsGiven(_trust));
         }
 
         using var security = Security(arguments) ?? (tls is null ? null : CommandSecurity.Load(tls.Certificate, tls.Key, tls.Trust));

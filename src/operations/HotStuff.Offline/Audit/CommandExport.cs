@@ -7,7 +7,7 @@ namespace HotStuff.Offline;
 /// <summary>Writes the executed and denied commands of an audit as JSON Lines (docs/operate/backup.md, "Export the commands").</summary>
 internal sealed class CommandExport : IExecutionObserver, IDisposable
 {
-    private const string OfClient = "command";
+    public const string OfClient = "command";
 
     private static readonly RefusalReason Repeated = new("repeated", Code: null, Detail: null);
 
