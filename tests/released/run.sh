@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/operate/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
+# Then programs.sh runs the programs of each release against this build.
 #
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
 # and BASE_PORT=N sets the first of the 500 ports.
@@ -128,3 +129,5 @@ for commit in beb443a c5f6b398 db3ea218 82a9946b; do
   change_epoch "$old" 3 shuffled
   end "$commit was upgraded and rolled back, with epoch changes in between"
 done
+
+tests/released/programs.sh
