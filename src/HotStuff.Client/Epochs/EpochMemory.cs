@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -51,7 +52,7 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     public void Forget(EpochChain lost, Epoch kept) => Update(known =>
         known.History.EndOf(kept) is { } end && end == lost.History.EndOf(kept) ? known.UpTo(kept) : known);
 
-    private IEnumerable<Handover> Read()
+    private ImmutableArray<Handover> Read()
     {
         try
         {

@@ -79,6 +79,8 @@ public sealed class OrderedReadTests
     {
         public string Apply(Do command) => new('w', writeLength);
 
+#pragma warning disable MA0012 // Imitates the runtime.
         public string Query(Ask query) => readLength == Fails ? throw new InsufficientMemoryException() : new('r', readLength);
+#pragma warning restore MA0012
     }
 }

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster;
-using HotStuff.Network;
 using HotStuff.Offline;
 
 namespace HotStuff.NodeSimulation;

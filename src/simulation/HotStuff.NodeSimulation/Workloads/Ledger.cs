@@ -132,7 +132,9 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     public TablePage<Posting> Query(ListPostings query) => _postings.ByKey().ToPage(size: 16, query.Cursor);
 
+#pragma warning disable MA0012 // Imitates the runtime.
     public bool Query(Exhaust query) => _shortage.Value ? throw new InsufficientMemoryException() : true;
+#pragma warning restore MA0012
 
     /// <summary>Makes <see cref="Exhaust"/> fail on this replica.</summary>
     public void LimitMemory() => _shortage.Value = true;

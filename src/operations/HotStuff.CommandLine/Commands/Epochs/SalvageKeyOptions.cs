@@ -2,7 +2,6 @@ using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 
