@@ -9,6 +9,7 @@ namespace HotStuff.Operator;
 /// <summary>Checks certificates against authorities that need not be roots. <see cref="X509Chain"/> trusts only self-signed ones.</summary>
 internal static class CertificateTrust
 {
+    private const string Pss = "1.2.840.113549.1.1.10";
     private const X509ChainStatusFlags NoTrustedRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
     private static readonly HashAlgorithmName[] Hashes = [HashAlgorithmName.SHA256, HashAlgorithmName.SHA384, HashAlgorithmName.SHA512];
@@ -30,7 +31,8 @@ internal static class CertificateTrust
             .TakeWhile(link => HasSigned(link.issuer, link.certificate) && Validity.Of(link.issuer).Contains(now))
             .Any(link => trusted.Any(one => AreSame(one, link.issuer)))
                 ? null
-                : $"no trusted authority that is valid now has issued the certificate ({status})";
+                : $"no trusted authority that is valid now has issued the certificate ({status})"
+                    + (Array.Exists(path, one => one.SignatureAlgorithm.Value == Pss) ? "; RSA-PSS needs a salt as long as its hash" : "");
     }
 
     /// <summary>Compares all bytes, unlike <see cref="X509Certificate.Equals(X509Certificate)"/>.</summary>

@@ -99,6 +99,32 @@ public sealed class CompanyAuthorityTests : IDisposable
         Assert.Contains(problem, result.FailedWith(exitCode), StringComparison.Ordinal);
     }
 
+    [PlatformTheory(Needs.Ecdsa)]
+    [InlineData("2.5.29.30", "300aa0083006820474657374")] // Only names under "test".
+    [InlineData("2.5.29.37", "300a06082b06010505070302")] // Only clients.
+    public async Task No_certificate_is_issued_against_the_constraints_of_its_authority(string oid, string constraint)
+    {
+        Create("root");
+        Create("team", "root", extension: new X509Extension(oid, Convert.FromHexString(constraint), critical: true));
+
+        var result = await InProcess.RunAsync("certificate", "a.example", "--ca", In("team.key"), "--out", In("issued"));
+
+        Assert.Contains("do not permit CN=a.example", result.FailedWith(1), StringComparison.Ordinal);
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_renewal_does_not_extend_an_intermediate_authority()
+    {
+        Create("root");
+        Create("team", "root", from: -990);
+        await IssueAsync("root");
+        File.Copy(In("team.pem"), In("issued/team.pem"));
+
+        await RenewAsync("root");
+
+        Assert.Equal(await File.ReadAllTextAsync(In("team.pem")), await File.ReadAllTextAsync(In("issued/team.pem")));
+    }
+
     private string In(string name) => _directory.File(name);
 
     /// <summary>Writes a certificate for 1000 days. Its key file also has the certificate, and the intermediate above it.</summary>

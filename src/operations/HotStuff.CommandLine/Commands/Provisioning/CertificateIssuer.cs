@@ -99,10 +99,6 @@ internal sealed class CertificateIssuer : IDisposable
     /// <summary>Whether this authority signed the certificate, which may have expired.</summary>
     public bool HasIssued(X509Certificate2 certificate) => CertificateTrust.HasSigned(_certificate, certificate);
 
-    /// <summary>Whether the certificate is that of this authority, or of one above it.</summary>
-    public bool IsInChain(X509Certificate2 certificate) =>
-        Array.Exists(_chain, one => CertificateTrust.AreSame(one, certificate) || CertificateTrust.HasSigned(certificate, one));
-
     /// <summary>Returns a certificate with the same key, names and uses, and its intermediate authorities, in PEM.</summary>
     public string Renew(X509Certificate2 certificate, IEnumerable<X509Certificate2> formerChain, int days)
     {
@@ -139,7 +135,7 @@ internal sealed class CertificateIssuer : IDisposable
     private string Sign(CertificateRequest request, int days, IEnumerable<X509Certificate2> formerChain)
     {
         var now = TimeProvider.System.GetUtcNow();
-        var (begin, end) = (new DateTimeOffset(_certificate.NotBefore), new DateTimeOffset(_certificate.NotAfter));
+        var (begin, end) = (new DateTimeOffset(_certificate.NotBefore), _chain.Min(one => new DateTimeOffset(one.NotAfter)));
         var expiry = now.AddDays(days);
         if (expiry > end)
             throw new ProblemException(
@@ -156,9 +152,31 @@ internal sealed class CertificateIssuer : IDisposable
             : throw new ProblemException("the key of the certificate authority has an unsupported type; allowed: RSA or ECDSA");
         var (from, serial) = (now - Earlier < begin ? begin : now - Earlier, RandomNumberGenerator.GetBytes(SerialBytes));
         using var certificate = request.Create(_certificate.SubjectName, signer, from, expiry, serial);
+        RequirePermitted(certificate);
         // A peer that trusts only the root needs the authorities in between.
         var intermediates = _chain.UnionBy(formerChain, one => one.Subject, StringComparer.Ordinal).Where(one => one.Subject != one.Issuer);
         return string.Concat(intermediates.Prepend(certificate).Select(one => $"{one.ExportCertificatePem()}\n"));
+    }
+
+    private void RequirePermitted(X509Certificate2 certificate)
+    {
+        const X509ChainStatusFlags Violations = X509ChainStatusFlags.HasNotPermittedNameConstraint
+            | X509ChainStatusFlags.HasExcludedNameConstraint | X509ChainStatusFlags.InvalidNameConstraints
+            | X509ChainStatusFlags.InvalidBasicConstraints | X509ChainStatusFlags.NotValidForUsage;
+        using var chain = new X509Chain();
+        chain.ChainPolicy = new X509ChainPolicy
+        {
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+        };
+        chain.ChainPolicy.CustomTrustStore.AddRange(_chain);
+        foreach (var use in certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages ?? [])
+            chain.ChainPolicy.ApplicationPolicy.Add(use);
+        chain.Build(certificate);
+        var status = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status) & Violations;
+        if (status != X509ChainStatusFlags.NoError)
+            throw new ProblemException($"the constraints of the certificate authority do not permit {certificate.Subject} ({status})");
     }
 }
 

@@ -57,7 +57,7 @@ internal sealed class Renewal(Genesis genesis, CertificateIssuer? issuer, Client
         var chain = ReadCertificates(file);
         using var certificate = chain[0];
         var (from, until) = Validity.Of(certificate);
-        if (issuer?.IsInChain(certificate) == true)
+        if (certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(one => one.CertificateAuthority))
             return $"unchanged: a certificate authority, which expires on {Validity.Written(until)}";
         if (issuer?.HasIssued(certificate) != true)
             throw new ProblemException("name the key of the certificate authority that issued it with --ca");
