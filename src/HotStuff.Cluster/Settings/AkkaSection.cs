@@ -44,7 +44,8 @@ internal sealed class AkkaSection(Config written, Config effective)
     }
 
     /// <summary>Whether an extension may read the key, or another setting names its section, as for a transport or dispatcher.</summary>
-    private bool MayBeCustom(HoconLeaf leaf) => written.HasPath("akka.extensions")
+    private bool MayBeCustom(HoconLeaf leaf) =>
+        (written.HasPath("akka.extensions") && leaf.Path.Length > 2 && HoconLeaf.Find(Known.Value, leaf.Path[..2]) is null)
         || Array.Exists(OpenSections, section => leaf.Name.StartsWith(section, StringComparison.Ordinal))
         || Leaves.Select(other => other.Text.Trim('[', ']')).Any(section => IsIn(leaf, section) && !Known.Value.HasPath(section));
 

@@ -20,5 +20,8 @@ internal static class ChangedSettings
     private static string Shown(HoconLeaf leaf) =>
         Uri.TryCreate(Units.WithoutQuotes(leaf.Text), UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? $"{url.Scheme}://{url.Authority}/(hidden)"
-            : leaf.Text;
+            : MayBePastedSecret(leaf) ? "(hidden)" : leaf.Text;
+
+    private static bool MayBePastedSecret(HoconLeaf leaf) =>
+        leaf.Path[^1].Split('-') is [.., "token" or "secret" or "key", "file"] && !File.Exists(leaf.Text);
 }

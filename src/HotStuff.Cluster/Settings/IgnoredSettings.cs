@@ -23,8 +23,10 @@ internal static class IgnoredSettings
                 yield return Line(leaf.Name, advice);
         }
 
-        foreach (var pattern in HoconLeaf.KeysIn(settings.Source, [HoconFile.SkippedIncludes]))
-            yield return Line($"include \"{pattern}\"", "include each file by its name");
+        foreach (var line in HoconLeaf.KeysIn(settings.Source, [HoconFile.Warnings]))
+            yield return line;
+        if (settings.Signer is { Address: null, TokenFile: not null })
+            yield return Line("hotstuff.signer.token-file", "hotstuff.signer.address is not set");
         if (settings.Traces is { Enabled: false, Endpoint: not null })
             yield return Line("hotstuff.traces.endpoint", "hotstuff.traces.enabled is off");
         if (settings.Http is { Gateway: false, ClientKeyFile: not null })
@@ -35,7 +37,7 @@ internal static class IgnoredSettings
     public static void RequireProtection(NodeSettings settings)
     {
         // A custom section may hold the settings of another environment.
-        foreach (var leaf in Foreign(settings.Source).Where(IsInOwnSection))
+        foreach (var leaf in Foreign(settings.Source).Where(leaf => leaf.Path.Length == 1 || IsInOwnSection(leaf)))
         {
             if (Meant(leaf) is { } key && leaf.Text.Length > 0 && IsMissing(key, leaf.Text, settings))
                 throw new SettingsException($"{leaf.Name} is not a setting, so its protection would be missing: set {key} instead");

@@ -40,15 +40,21 @@ public static class NodeConfiguration
         IReadOnlyDictionary<string, string> defaults)
     {
         var config = defaults.Aggregate(Reference, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
+        var substituted = new HashSet<string>(StringComparer.Ordinal);
         if (file is not null)
-            config = Checked(HoconFile.Read(file, config, name => environment[name] as string), file).WithFallback(config);
+            config = Checked(HoconFile.Read(file, config, name => environment[name] as string, substituted), file).WithFallback(config);
 
+        var written = HoconLeaf.In(config, Root).Where(leaf => substituted.Contains(leaf.Name)).ToList();
         foreach (var (name, key, value) in EnvironmentKeys.In(environment, Keys))
             config = Set(key, WithoutComment(value, name), name).WithFallback(config);
 
         foreach (var (key, value) in commandLine ?? new Dictionary<string, string>(StringComparer.Ordinal))
             config = Set(key, value, key).WithFallback(config);
-        return config;
+
+        // Applying an override to the substitutions would move the data of existing nodes.
+        return written.FindAll(leaf => !leaf.Matches(HoconLeaf.Find(config, leaf.Path)))
+            .Select(leaf => HoconFile.Warning($"{leaf.Name} is overridden outside {file}, but substitutions in that file do not see that"))
+            .Aggregate(config, (all, warning) => warning.WithFallback(all));
     }
 
     /// <summary>Finds the log file even if another setting is invalid; null if unset, rejected or undeterminable.</summary>

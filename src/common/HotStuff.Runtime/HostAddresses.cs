@@ -10,7 +10,7 @@ internal static class HostAddresses
     public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
         IPAddress.TryParse(host, out var address)
             ? [Unmapped(address)]
-            : await LookUpAsync(host, AddressFamily.Unspecified, cancellation).ConfigureAwait(false);
+            : await LookUpAsync(host, cancellation).ConfigureAwait(false);
 
     /// <summary>The addresses on which a port with this host listens.</summary>
     public static async Task<IPAddress[]> ToListenOnAsync(string host, CancellationToken cancellation)
@@ -20,16 +20,11 @@ internal static class HostAddresses
             return Local(all);
 
         // For the machine's own name, .NET appends the addresses of all interfaces, which would open a private port to other networks.
-        // Only the first address of each family is certain to be the name's.
-        var other = all[0].AddressFamily == AddressFamily.InterNetwork ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        try
-        {
-            return Local([all[0], (await LookUpAsync(host, other, cancellation).ConfigureAwait(false))[0]]);
-        }
-        catch (SocketException)
-        {
-            return [all[0]];
-        }
+        // Only the first address is certain to be the name's.
+        var named = OperatingSystem.IsLinux()
+            ? await Task.Run(() => LinuxResolver.AddressesOf(host), cancellation).WaitAsync(cancellation).ConfigureAwait(false)
+            : [];
+        return Local([all[0], .. named.Select(Unmapped)]);
     }
 
     /// <summary>The addresses that this machine has. If it has none, the first remains, so that binding it reports the reason.</summary>
@@ -40,8 +35,8 @@ internal static class HostAddresses
     public static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
     // Most resolvers ignore the token once a lookup has begun.
-    private static async Task<IPAddress[]> LookUpAsync(string host, AddressFamily family, CancellationToken cancellation) =>
-        await Dns.GetHostAddressesAsync(host, family, cancellation).WaitAsync(cancellation).ConfigureAwait(false) is [_, ..] found
+    private static async Task<IPAddress[]> LookUpAsync(string host, CancellationToken cancellation) =>
+        await Dns.GetHostAddressesAsync(host, cancellation).WaitAsync(cancellation).ConfigureAwait(false) is [_, ..] found
             ? [.. found.Select(Unmapped).Distinct()]
             : throw new SocketException((int)SocketError.HostNotFound);
 

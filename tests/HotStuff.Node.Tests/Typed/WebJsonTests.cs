@@ -44,7 +44,7 @@ public sealed class WebJsonTests
     [Theory]
     [InlineData("/minimal", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
     [InlineData("/controller", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
-    [InlineData("/changes", "query after", "200 400 403 410")]
+    [InlineData("/changes", "query after, query positionEvents", "200 400 403 410")]
     public async Task The_openapi_document_has_the_header_and_the_errors(string path, string parameter, string statuses)
     {
         await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
@@ -52,7 +52,7 @@ public sealed class WebJsonTests
         var document = JsonElement.Parse(await host.Http.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative)));
 
         var route = document.GetProperty("paths").GetProperty(path).EnumerateObject().Single().Value;
-        Assert.Equal([parameter], route.GetProperty("parameters").EnumerateArray().Select(one => $"{one.GetProperty("in")} {one.GetProperty("name")}"));
+        Assert.Equal(parameter.Split(", "), route.GetProperty("parameters").EnumerateArray().Select(one => $"{one.GetProperty("in")} {one.GetProperty("name")}"));
         Assert.Equal(statuses, string.Join(' ', route.GetProperty("responses").EnumerateObject().Select(one => one.Name).Order(StringComparer.Ordinal)));
         var booking = document.GetProperty("components").GetProperty("schemas");
         Assert.Equal("""["Small","Large"]""", JsonSerializer.Serialize(booking.GetProperty("Size").GetProperty("enum")));

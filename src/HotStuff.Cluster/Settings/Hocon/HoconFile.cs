@@ -12,27 +12,35 @@ internal sealed record HoconInclusion(string File, bool IsRequired, string Place
 /// <summary>Reads a HOCON file and its includes.</summary>
 internal static class HoconFile
 {
-    /// <summary>A section of the result, with a key for each include that names a pattern or a directory instead of a file.</summary>
-    public const string SkippedIncludes = "(skipped includes)";
+    /// <summary>A section of the result whose keys are warnings about the file.</summary>
+    public const string Warnings = "(warnings)";
 
     private const int MaxInclusions = 10;
     private static readonly string[] Extensions = [".conf", ".json"];
 
     /// <summary>Reads the file and resolves substitutions. <paramref name="variable"/> looks up environment variables.</summary>
     /// <exception cref="SettingsException">A file cannot be read or is not HOCON.</exception>
-    public static Config Read(string path, Config defaults, Func<string, string?> variable)
+    public static Config Read(string path, Config defaults, Func<string, string?> variable, ISet<string>? substituted = null)
     {
         var skipped = new HoconFields();
         var fields = Spelled(Read(path, depth: 0, place: "", skipped), NodeConfiguration.Reference.Root.GetObject());
         fields.Add(skipped);
         try
         {
-            return new HoconSubstitution(fields, defaults, variable).Make();
+            return new HoconSubstitution(fields, defaults, variable) { Substituted = substituted }.Make();
         }
         catch (HoconException problem)
         {
             throw NotHocon(path, problem);
         }
+    }
+
+    /// <summary>A configuration that only adds a line to <see cref="Warnings"/>.</summary>
+    public static Config Warning(string line)
+    {
+        var fields = new HoconFields();
+        fields.Add([Warnings, line], new HoconFields());
+        return new HoconSubstitution(fields, Config.Empty, _ => null).Make();
     }
 
     private static HoconFields Read(string path, int depth, string place, HoconFields skipped)
@@ -64,13 +72,30 @@ internal static class HoconFile
         if (depth >= MaxInclusions)
             throw new HoconException($"it includes {inclusion.File}, which nests includes more than {MaxInclusions} deep");
         var file = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(by))!, inclusion.File);
-        if (!File.Exists(file))
-            file = Extensions.Select(extension => file + extension).FirstOrDefault(File.Exists) ?? file;
-        if (File.Exists(file) || inclusion.IsRequired)
-            return Read(file, depth + 1, inclusion.Place, skipped);
+        string[] found = MayExist(file) ? [file] : [.. Extensions.Select(extension => file + extension).Where(MayExist)];
+        if (found.Length > 1)
+            Skip(inclusion.File + Extensions[1]);
+        if (found.Length > 0 || inclusion.IsRequired)
+            return Read(found.FirstOrDefault(file), depth + 1, inclusion.Place, skipped);
         if (inclusion.File.AsSpan().ContainsAny("*?$") || Directory.Exists(file))
-            skipped.Add([SkippedIncludes, inclusion.File], new HoconFields());
+            Skip(inclusion.File);
         return new HoconFields();
+
+        void Skip(string name) =>
+            skipped.Add([Warnings, IgnoredSettings.Line($"include \"{name}\"", "include each file by its name")], new HoconFields());
+    }
+
+    // File.Exists is also false in a directory that cannot be entered, although a file there may hold security settings.
+    private static bool MayExist(string file)
+    {
+        try
+        {
+            return !File.GetAttributes(file).HasFlag(FileAttributes.Directory);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return problem is UnauthorizedAccessException;
+        }
     }
 
     /// <summary>Normalizes key names, which a .NET host's <c>appsettings.json</c> spells differently.</summary>

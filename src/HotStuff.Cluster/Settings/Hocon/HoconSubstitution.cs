@@ -21,6 +21,9 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
     private readonly HashSet<HoconNode> _evaluating = new(ReferenceEqualityComparer.Instance);
     private long _size;
 
+    /// <summary>Receives the keys that substitutions look up.</summary>
+    public ISet<string>? Substituted { get; init; }
+
     /// <exception cref="HoconException">A substitution is unresolved or circular, or a concatenation mixes types.</exception>
     public Config Make()
     {
@@ -120,19 +123,24 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
 
     private List<HoconNode> Substitute(HoconReference reference)
     {
+        List<HoconNode> unset = [];
         foreach (var path in reference.Paths().SelectMany(path => (string[][])[path, Respelled(path)]))
         {
+            Substituted?.Add(string.Join('.', path));
             var found = Find(text, path);
             if (found is [] or [HoconNull] && HoconLeaf.Find(defaults, path) is { } standard)
                 return [NodeOf(standard)];
-            if (found.Count > 0)
+            if (found is [HoconNull])
+                unset = found;
+            else if (found.Count > 0)
                 return found;
         }
 
+        // Unlike in the specification, null counts as unset here, because the paths in released files depend on that.
         if (variable(reference.Path.Trim('"')) is { } set)
             return [new HoconText(set.Trim())];
-        return reference.IsOptional
-            ? []
+        return reference.IsOptional ? []
+            : unset.Count > 0 ? unset
             : throw new HoconException($"${{{reference.Path}}} in line {reference.Line} is neither a key nor set in the environment; "
                 + $"${{?{reference.Path}}} may be unset");
     }

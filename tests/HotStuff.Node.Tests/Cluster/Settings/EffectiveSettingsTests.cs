@@ -22,6 +22,7 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     [InlineData("akka.remote.dot-netty.tcp.port = 1", "akka.remote.dot-netty.tcp.port is ignored: set hotstuff.consensus.port instead")]
     [InlineData("akka.actor.serialize-messages = on", "akka.actor.serialize-messages is ignored: a replica needs its own value")]
     [InlineData("akka.remote.handshake-timout = 1s", "akka.remote.handshake-timout is ignored: did you mean akka.remote.handshake-timeout?")]
+    [InlineData("akka { extensions = [], log-level = DEBUG, mine.key = 1 }", "akka.log-level is ignored: set hotstuff.log-level instead")]
     [InlineData("akka.persistence { a = 1, b = 2 }", "akka.persistence is ignored: ")]
     [InlineData("akka.cluster.seed-nodes = []", "akka.cluster.seed-nodes is ignored: set hotstuff.ops.seeds instead")]
     [InlineData("akka { hotstuff.tls = off }", "akka.hotstuff.tls is ignored: set hotstuff.tls instead")]
@@ -74,9 +75,34 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     [InlineData("hotstuff.tls = required, akka.remote.sockets.transport-class = Own", "hotstuff.tls is 'required', which Own does not")]
     [InlineData("akka.remote.enabled-transports = [akka.remote.sockets, own]", "as its only element")]
     [InlineData("HOTSTUFF__TLS=required", "protection would be missing: set hotstuff.tls instead")]
+    [InlineData("HOTSTUFF_COMMANDS_TOKEN_FILE=t", "protection would be missing: set hotstuff.commands.token-file instead")]
     [InlineData("akka.hotstuff.commands.token-file = t", "protection would be missing: set hotstuff.commands.token-file instead")]
     public async Task A_node_does_not_start_without_the_protection_that_its_file_asks_for(string text, string problem) =>
         Assert.Contains(problem, (await Assert.ThrowsAsync<SettingsException>(() => RunAsync(text))).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void An_override_that_substitutions_do_not_see_is_reported() => Assert.StartsWith(
+        "hotstuff.durability is overridden outside ",
+        Assert.Single(IgnoredSettings.Warnings(Read("hotstuff.data-directory = ${hotstuff.durability}${hotstuff.tls}"))),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void An_include_that_matches_two_files_names_the_one_that_is_not_read()
+    {
+        File.WriteAllText(Path.Combine(_chain.Directory, "both.conf"), "{}");
+        File.WriteAllText(Path.Combine(_chain.Directory, "both.json"), "{}");
+
+        Assert.Equal(["include \"both.json\" is ignored: include each file by its name"], IgnoredSettings.Warnings(Read("include \"both\"")));
+    }
+
+    [Fact]
+    public void A_token_in_place_of_its_unused_file_is_reported_but_not_logged()
+    {
+        var settings = Read("hotstuff.signer.token-file = pasted");
+
+        Assert.EndsWith("hotstuff.signer.token-file = (hidden)", ChangedSettings.Describe(settings.Source, []), StringComparison.Ordinal);
+        Assert.Equal(["hotstuff.signer.token-file is ignored: hotstuff.signer.address is not set"], IgnoredSettings.Warnings(settings));
+    }
 
     [Fact]
     public void A_seed_that_requires_TLS_does_not_start_without_a_secret() => Assert.EndsWith(

@@ -15,6 +15,13 @@ public sealed class SeveralAddressesTests
     private readonly ManualTime _time = new();
     private readonly Channel<Attempt> _attempts = Channel.CreateUnbounded<Attempt>();
 
+    [PlatformTheory(Needs.Linux)]
+    [InlineData("127.0.0.2")]
+    [InlineData("2001:db8::7")]
+    [InlineData("fe80::7%1")]
+    public void The_system_resolver_returns_addresses_of_both_families(string host) =>
+        Assert.Equal([IPAddress.Parse(host)], LinuxResolver.AddressesOf(host).Distinct());
+
     [Fact]
     public async Task After_a_silent_address_the_other_family_is_tried()
     {

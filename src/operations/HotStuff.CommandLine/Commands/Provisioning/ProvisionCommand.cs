@@ -26,7 +26,7 @@ internal sealed class ProvisionCommand : HostCommand
         "--kubernetes", "Writes Kubernetes manifests instead of systemd units; --hosts then lists Service names");
 
     private readonly Option<bool> _ipv6 = NewOption.Flag(
-        "--ipv6", "Makes replicas whose host is a name listen on IPv6 instead of IPv4, for networks that have only IPv6");
+        "--ipv6", "Makes replicas whose host is a name listen on IPv6 as well as IPv4");
 
     private readonly Option<bool> _open = NewOption.Flag(
         "--open",
