@@ -39,6 +39,8 @@ internal sealed class Disaster(NodeWorld world)
         {
             member.KeepOffering(new UnusedRestore(world, member.Node.Id, backup, Process.Time.GetUtcNow()));
             await Process.Delay(BetweenDecisions);
+            // The real restore below would hide a halt.
+            await SubmitAsync(survivor);
         }
 
         if (world.Plan.Mishap == Mishap.RepeatedRestore)
