@@ -271,10 +271,12 @@ public abstract partial class TypedStateMachine
     {
         ArgumentNullException.ThrowIfNull(command);
         RequireCommand();
+        var replacements = Utf8TextEncoder.Replacements;
         var call = Envelope.Call(command, RulesVersion, IsFormat2);
+        var hasInvalidText = Utf8TextEncoder.Replacements != replacements;
         if (call.Length > MaxResponseBytes)
             throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxResponseBytes}.");
-        Writes.Check(command, Envelope.JsonOf(call), StoredType.Of(command.GetType(), JsonRules));
+        Writes.Check(command, Envelope.JsonOf(call), StoredType.Of(command.GetType(), JsonRules), hasInvalidText);
         if (TryRead(call, isQuery: false) is null)
             throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
         // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.

@@ -52,7 +52,7 @@ internal static partial class ReplicaMessages
     [LoggerMessage(14, LogLevel.Error, "{Request} failed and changed nothing; at most {Most} such failures a minute are logged")]
     public static partial void RequestFailed(this ILogger log, Exception exception, string request, int most);
 
-    [LoggerMessage(30, LogLevel.Warning, "a row or timer was written that typed format 4 would reject: {Problem}")]
+    [LoggerMessage(30, LogLevel.Warning, "a row or timer was written that typed format 4 may reject: {Problem}")]
     public static partial void StoredWithLoss(this ILogger log, string problem);
 
     [LoggerMessage(15, LogLevel.Warning, "this host cannot run the timers of an idle chain: {Reason}")]

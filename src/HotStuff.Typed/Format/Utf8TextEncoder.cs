@@ -18,6 +18,10 @@ internal sealed class Utf8TextEncoder : JavaScriptEncoder
 
     public static Utf8TextEncoder Instance { get; } = new();
 
+    /// <summary>Changes whenever this thread writes U+FFFD in place of invalid text. A U+FFFD in the text itself does not count.</summary>
+    [field: ThreadStatic]
+    public static long Replacements { get; private set; }
+
     public override int MaxOutputCharactersPerInputCharacter => @"\u0000".Length;
 
     public override bool WillEncode(int unicodeScalar) => unicodeScalar is < ' ' or '"' or '\\';
@@ -34,6 +38,8 @@ internal sealed class Utf8TextEncoder : JavaScriptEncoder
 
     public override unsafe bool TryEncodeUnicodeScalar(int unicodeScalar, char* buffer, int bufferLength, out int numberOfCharactersWritten)
     {
+        if (unicodeScalar == Rune.ReplacementChar.Value)
+            Replacements++;
         var text = unicodeScalar switch
         {
             '"' => "\\\"",

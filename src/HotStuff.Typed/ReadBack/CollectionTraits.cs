@@ -2,18 +2,19 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
-/// <summary>The elements of a collection, and what it has that JSON omits: comparers, and the members of a subclass.</summary>
+/// <summary>The elements of a collection, and what it has that JSON omits: its comparers and its class.</summary>
 internal sealed class CollectionTraits
 {
+    private static readonly Type[] Memories = [typeof(Memory<>), typeof(ReadOnlyMemory<>)];
+
     private static readonly Type[] Sequences =
     [
         typeof(ImmutableArray<>), typeof(ImmutableList<>), typeof(ImmutableQueue<>), typeof(IImmutableList<>), typeof(IImmutableQueue<>),
-        typeof(IEnumerable<>), typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(IList<>),
+        typeof(IEnumerable<>), typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(IList<>), .. Memories,
     ];
 
     private static readonly Type[] Lists = [typeof(List<>), typeof(Queue<>), typeof(LinkedList<>), typeof(ICollection<>)];
@@ -25,6 +26,7 @@ internal sealed class CollectionTraits
     ];
 
     private static readonly ConcurrentDictionary<Type, (PropertyInfo Property, object? Default)[]> Comparers = new();
+    private static readonly ConcurrentDictionary<Type, (bool IsInert, bool IsHeld, bool IsKeyed)> Classes = new();
 
     private readonly Type _type;
     private readonly object? _uninitialized;
@@ -32,20 +34,12 @@ internal sealed class CollectionTraits
     public CollectionTraits(JsonTypeInfo json)
     {
         _type = json.Type;
-        var kind = _type.IsGenericType ? _type.GetGenericTypeDefinition() : _type;
+        var kind = KindOf(_type);
         var parts = json.ElementType is null ? _type.GenericTypeArguments : [.. new[] { json.KeyType, json.ElementType }.OfType<Type>()];
         Element = parts is [var single] ? single : typeof(KeyValuePair<,>).MakeGenericType(parts);
         DependsOnValue = !_type.IsSZArray && !Sequences.Contains(kind);
         IsPlain = !DependsOnValue || Lists.Contains(kind) || (Keyed.Contains(kind) && StoredType.IsScalarType(parts[0]));
         _uninitialized = kind == typeof(ImmutableArray<>) ? TypedJson.ZeroOf(_type) : null;
-        foreach (var member in _type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(one => IsOwn(one.DeclaringType!)))
-        {
-            if (member is FieldInfo field)
-                OwnMembers.Add((field.Name, field.FieldType, field.GetValue));
-            else if (member is PropertyInfo { GetMethod: { } get } property && get.GetParameters() is []
-                && (property.CanWrite || get.IsDefined(typeof(CompilerGeneratedAttribute))))
-                OwnMembers.Add((property.Name, property.PropertyType, property.GetValue));
-        }
     }
 
     public Type Element { get; }
@@ -56,15 +50,24 @@ internal sealed class CollectionTraits
     /// <summary>False if the type promises no more than its elements in their order.</summary>
     public bool DependsOnValue { get; }
 
-    public List<(string Name, Type Type, Func<object, object?> Get)> OwnMembers { get; } = [];
+    public static bool Supports(Type type) => type.IsAssignableTo(typeof(IEnumerable)) || Memories.Contains(KindOf(type));
+
+    public static bool IsOwn(Type type) => !$"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+
+    /// <summary>Whether enumerating a value is certain to run none of the service's code.</summary>
+    public static bool IsInert(object value) => ClassOf(value).IsInert;
+
+    /// <summary>Whether a value holds its elements, instead of computing them.</summary>
+    public static bool IsHeld(object value) => ClassOf(value).IsHeld;
 
     /// <summary>A query runs again if it is enumerated again, and may have effects such as those of <c>NewId</c>.</summary>
-    public static bool IsLazy(object value, Type declared) =>
-        declared.IsGenericType && declared.GetGenericTypeDefinition() == typeof(IEnumerable<>) && value is not ICollection;
+    public static bool IsLazy(object value, Type declared) => KindOf(declared) == typeof(IEnumerable<>) && !IsHeld(value);
 
-    public bool IsOrdinary(object value) => !DependsOnValue || (!IsSubclass(value) && CustomComparersOf(value) is []);
+    public bool IsOrdinary(object value) => !DependsOnValue || (!NeedsItsClass(value) && CustomComparersOf(value) is []);
 
-    public bool IsSubclass(object value) => DependsOnValue && !_type.IsInterface && value.GetType() != _type && IsOwn(value.GetType());
+    /// <summary>Whether a value behaves unlike the class that is read: a subclass, or a set behind an interface of lists.</summary>
+    public bool NeedsItsClass(object value) =>
+        DependsOnValue && (_type.IsInterface ? ClassOf(value).IsKeyed : value.GetType() != _type && IsOwn(value.GetType()));
 
     public bool HasSameComparers(object value, object copy) =>
         !DependsOnValue || CustomComparersOf(value).SequenceEqual(CustomComparersOf(copy));
@@ -73,7 +76,7 @@ internal sealed class CollectionTraits
     {
         if (_uninitialized?.Equals(value) == true || IsLazy(value, _type))
             return [];
-        var elements = ((IEnumerable)value).Cast<object?>();
+        var elements = (value as IEnumerable ?? (Array)_type.GetMethod("ToArray")!.Invoke(value, null)!).Cast<object?>();
         if (!ValueConverters.SortsOrdinally(_type) || CustomComparersOf(value) is not [])
             return elements;
         // The default order of strings differs between machines, and must not decide the comparison.
@@ -81,7 +84,17 @@ internal sealed class CollectionTraits
         return elements.OrderBy(element => (string?)(key is null ? element : key.GetValue(element)), StringComparer.Ordinal);
     }
 
-    private static bool IsOwn(Type type) => !$"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+    private static Type KindOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    private static (bool IsInert, bool IsHeld, bool IsKeyed) ClassOf(object value) => Classes.GetOrAdd(value.GetType(), type =>
+    {
+        // The compiler generates the classes <>z__ReadOnly* for collection expressions.
+        var isInert = type.IsArray || type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal)
+            || Sequences.Concat(Lists).Concat(Keyed).Contains(KindOf(type));
+        var contracts = Array.ConvertAll(type.GetInterfaces(), KindOf);
+        var isKeyed = contracts.Contains(typeof(ISet<>)) || contracts.Contains(typeof(IDictionary<,>));
+        return (isInert, isInert || isKeyed || contracts.Contains(typeof(ICollection)), isKeyed);
+    });
 
     private static Type[] CustomComparersOf(object value)
     {

@@ -29,8 +29,10 @@ internal static class PlainRecords
     public static string? UnboundParameterOf(JsonTypeInfo json) => (json.ConstructorAttributeProvider as ConstructorInfo)?.GetParameters()
         .FirstOrDefault(parameter => json.Properties.All(member => member.AssociatedParameter?.Position != parameter.Position))?.Name;
 
-    private static bool IsPlain(JsonPropertyInfo member) =>
-        member.AttributeProvider is MemberInfo declared && HasPlainAttributes(declared) && (member.IsSetNullable || !member.IsGetNullable)
+    // In a polymorphic record, the reader takes a name that starts with $ for metadata.
+    private static bool IsPlain(JsonPropertyInfo member) => !member.Name.StartsWith('$')
+        && member.AttributeProvider is MemberInfo declared && HasPlainAttributes(declared)
+        && (member.IsSetNullable || !member.IsGetNullable)
         && (declared is not PropertyInfo property
             || property.GetAccessors(nonPublic: true).All(accessor => accessor.IsDefined(typeof(CompilerGeneratedAttribute))));
 

@@ -1,24 +1,31 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
 /// <summary>Reads a value's JSON back, and compares the copy with the value. From typed format 4, the verdict decides a response.</summary>
+/// <remarks>It never serializes the value again, because a converter or a lazy sequence may have effects.</remarks>
 internal static class RoundTrip
 {
+    public const string InvalidText = " has half of a surrogate pair, which would be read back as U+FFFD: cut text only between characters";
+
+    private const string Changed = " would be read back with another value: check its constructor, accessors and JSON attributes";
+
     /// <summary>Names the member that storage would lose or change, and says why; null if there is none.</summary>
-    public static string? Problem(object? value, ReadOnlySpan<byte> json, StoredType type)
+    public static string? Problem(object? value, ReadOnlySpan<byte> json, StoredType type, bool hasInvalidText)
     {
-        // The writer replaces half of a surrogate pair with U+FFFD.
-        if (value is null || (type.IsSafe(value) && json.IndexOf("\uFFFD"u8) < 0))
+        if (!hasInvalidText && type.IsSafe(value))
             return null;
-        var problem = TryRead(json, type, out var copy) is { } failure ? Unreadable(value, type, failure) : Difference(value, copy, type);
+        var problem = TryRead(json, type, out var copy) is { } failure
+            ? UnreadablePart.Describe(json, type, failure)
+            : Difference(value, copy, type)
+                ?? (hasInvalidText ? InvalidText : JsonDifference(json, TypedJson.Write(copy, type.Json, isFormat2: true)));
         return problem is null ? null : RecordTypes.NameOf(type.Json.Type) + problem;
     }
 
-    private static byte[] Write(object? value, StoredType type) => TypedJson.Write(value, type.Json, isFormat2: true);
-
-    private static Exception? TryRead(ReadOnlySpan<byte> json, StoredType type, out object? copy)
+    public static Exception? TryRead(ReadOnlySpan<byte> json, StoredType type, out object? copy)
     {
         try
         {
@@ -32,40 +39,19 @@ internal static class RoundTrip
         }
     }
 
-    /// <summary>Finds the innermost part that cannot be read.</summary>
-    private static string Unreadable(object value, StoredType type, Exception failure)
-    {
-        foreach (var part in type.PartsOf(value))
-        {
-            if (part.Value is not { } inner || part.Type.IsSafe(inner) || HasQuery(inner, part.Type))
-                continue;
-            if (TryRead(Write(inner, part.Type), part.Type, out _) is { } cause)
-                return part.Path + Unreadable(inner, part.Type, cause);
-        }
-
-        if (PlainRecords.UnboundParameterOf(type.Exactly(value).Json) is { } parameter)
-            return $" cannot be read back: its constructor's parameter {parameter} needs a property of the same name and type";
-        return type.Collection is null or { IsPlain: true }
-            ? $" cannot be read back: {failure.Message.TrimEnd('.')}"
-            : $" cannot be read back as {RecordTypes.NameOf(type.Json.Type)}: "
-                + "use ImmutableArray, byte[], or an immutable sorted collection whose keys are comparable";
-    }
-
-    private static bool HasQuery(object? value, StoredType type) => value is not null
-        && (CollectionTraits.IsLazy(value, type.Json.Type) || type.PartsOf(value).Any(part => HasQuery(part.Value, part.Type)));
-
     private static string? Difference(object? value, object? copy, StoredType type)
     {
-        const string Changed = " would be read back with another value: check its constructor, accessors and JSON attributes";
         if (value is null || copy is null)
             return value == copy ? null : Changed;
         if (value is string or char && !value.Equals(copy) && $"{copy}".Contains('\uFFFD', StringComparison.Ordinal))
-            return " has half of a surrogate pair, which would be read back as U+FFFD: cut text only between characters";
+            return InvalidText;
         if (type.IsScalar)
             return value.Equals(copy) ? null : Changed;
+        if (value is JsonNode node && IgnoresCase(node) != IgnoresCase(copy as JsonNode))
+            return " would lose its comparer: create it without PropertyNameCaseInsensitive";
         if (type.Json.Kind != JsonTypeInfoKind.Object && type.Collection is null)
-            return HasSameJson(value, copy, type) ? null : Changed;
-        if (value.GetType() != copy.GetType() && type.Collection?.IsSubclass(value) != false)
+            return null;
+        if (value.GetType() != copy.GetType() && type.Collection?.NeedsItsClass(value) != false)
             return $" would be read back as {RecordTypes.NameOf(copy.GetType())} instead of {RecordTypes.NameOf(value.GetType())}";
         if (type.Collection is { } collection)
         {
@@ -73,11 +59,6 @@ internal static class RoundTrip
                 return null;
             if (!collection.HasSameComparers(value, copy))
                 return " would lose its comparer: use the default one or StringComparer.Ordinal, or set it in the record's constructor";
-            foreach (var (name, declared, get) in collection.OwnMembers)
-            {
-                if (!Equals(get(value), get(copy)) && !HasSameJson(get(value), get(copy), type.Other(declared)))
-                    return $".{name} would be lost, because only the elements of a collection are stored: move it to a record";
-            }
         }
 
         using var others = type.PartsOf(copy).GetEnumerator();
@@ -89,9 +70,38 @@ internal static class RoundTrip
                 return part.Path + difference;
         }
 
-        return others.MoveNext() ? Changed : null;
+        return others.MoveNext() ? Changed : type.Exactly(value).Unstored?.Difference(value, copy);
     }
 
-    private static bool HasSameJson(object? value, object? copy, StoredType type) =>
-        Write(value, type).AsSpan().SequenceEqual(Write(copy, type));
+    private static bool IgnoresCase(JsonNode? node) => node is JsonObject members
+        ? members.Options is { PropertyNameCaseInsensitive: true } || members.Any(member => IgnoresCase(member.Value))
+        : node is JsonArray elements && elements.Any(IgnoresCase);
+
+    /// <summary>Covers the parts that only their JSON shows: values with a converter, and lazy sequences.</summary>
+    private static string? JsonDifference(ReadOnlySpan<byte> json, ReadOnlySpan<byte> jsonOfCopy)
+    {
+        if (json.SequenceEqual(jsonOfCopy))
+            return null;
+        var value = new Utf8JsonReader(json);
+        var copy = new Utf8JsonReader(jsonOfCopy);
+        ReadOnlySpan<byte> name = [];
+        while (value.Read() && copy.Read())
+        {
+            if (value.TokenType == JsonTokenType.PropertyName)
+                name = value.ValueSpan;
+            while (value.TokenType != copy.TokenType || !value.ValueSpan.SequenceEqual(copy.ValueSpan))
+            {
+                // An absent list is read as an empty one.
+                if (!(Skip(ref copy, JsonTokenType.PropertyName) && Skip(ref copy, JsonTokenType.StartArray)
+                    && Skip(ref copy, JsonTokenType.EndArray)))
+                {
+                    return name.IsEmpty ? Changed : $", at \"{Encoding.UTF8.GetString(name)}\",{Changed}";
+                }
+            }
+        }
+
+        return null;
+
+        static bool Skip(ref Utf8JsonReader reader, JsonTokenType token) => reader.TokenType == token && reader.Read();
+    }
 }

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
@@ -35,9 +34,10 @@ internal sealed class StoredType
         Json = TypedJson.In(rules).GetTypeInfo(type);
         IsScalar = IsScalarType(type);
         if (Json.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary || ValueConverters.SortsOrdinally(type))
-            Collection = type.IsAssignableTo(typeof(IEnumerable)) ? new CollectionTraits(Json) : null;
+            Collection = CollectionTraits.Supports(type) ? new CollectionTraits(Json) : null;
+        Unstored = UnstoredState.Of(Json);
         _isPlain = IsScalar || type == typeof(byte[]) || type == typeof(ReadOnlyMemory<byte>)
-            || (Collection?.IsPlain ?? (Json.Kind == JsonTypeInfoKind.Object && PlainRecords.IsPlain(Json)));
+            || (Collection?.IsPlain ?? (Json.Kind == JsonTypeInfoKind.Object && Unstored is null && PlainRecords.IsPlain(Json)));
         _isAlwaysSafe = new(
             () => RecordTypes.Within([type], rules.Version).Select(Other)
                 .All(part => part is { _isPlain: true, Collection: null or { DependsOnValue: false } }),
@@ -57,7 +57,11 @@ internal sealed class StoredType
 
     public CollectionTraits? Collection { get; }
 
-    private StoredType Element => field ??= Other(Collection!.Element);
+    public UnstoredState? Unstored { get; }
+
+    public bool IsAlwaysSafe => _isAlwaysSafe.Value;
+
+    public StoredType Element => field ??= Other(Collection!.Element);
 
     public static StoredType Of(Type type, JsonRules rules) =>
         Known.GetOrAdd((Nullable.GetUnderlyingType(type) ?? type, rules), key => new StoredType(key.Type, key.Rules));
@@ -71,28 +75,42 @@ internal sealed class StoredType
         Json.PolymorphismOptions?.DerivedTypes.Any(one => one.DerivedType == value.GetType()) == true ? Other(value.GetType()) : this;
 
     /// <summary>Whether a value is certain to be read back unchanged, provided that its text is valid.</summary>
-    public bool IsSafe(object? value) => value is null || _isAlwaysSafe.Value || (_isPlain && HasSafeParts(value));
+    public bool IsSafe(object? value) => DoubtAbout(value) is null;
 
     /// <summary>The members of a record, or the elements of a collection.</summary>
     public IEnumerable<(string Path, object? Value, StoredType Type)> PartsOf(object value) => Collection is null
         ? Exactly(value)._members.Value.Select(member => (member.Path, member.Get(value), member.Type))
         : Collection.ElementsOf(value).Select(element => ("[]", element, Element));
 
-    private bool HasSafeParts(object value)
+    /// <summary>Names the first part of a value that is not safe, and says why. It runs none of the service's code.</summary>
+    public string? DoubtAbout(object? value)
     {
+        if (value is null || IsAlwaysSafe)
+            return null;
         if (Collection is not null)
-        {
-            return Collection.IsOrdinary(value) && (Element._isAlwaysSafe.Value
-                || (!CollectionTraits.IsLazy(value, Json.Type) && Collection.ElementsOf(value).All(Element.IsSafe)));
-        }
-
+            return DoubtAboutElements(value, Collection);
         var exact = Exactly(value);
-        foreach (var (_, get, type) in exact._members.Value)
+        if (!_isPlain || !exact._isPlain)
+            return " has code, fields or JSON attributes whose effect only typed format 4 checks";
+        foreach (var (path, get, type) in exact._members.Value)
         {
-            if (!type._isAlwaysSafe.Value && !type.IsSafe(get(value)))
-                return false;
+            if (!type.IsAlwaysSafe && type.DoubtAbout(get(value)) is { } doubt)
+                return path + doubt;
         }
 
-        return exact._isPlain;
+        return null;
+    }
+
+    private string? DoubtAboutElements(object value, CollectionTraits collection)
+    {
+        if (!_isPlain)
+            return $" may not be read back as {RecordTypes.NameOf(Json.Type)}";
+        if (!collection.IsOrdinary(value))
+            return " may lose its comparer or its class";
+        if (Element.IsAlwaysSafe)
+            return null;
+        if (!CollectionTraits.IsInert(value))
+            return " has elements that only typed format 4 checks";
+        return collection.ElementsOf(value).Select(Element.DoubtAbout).FirstText() is { } doubt ? $"[]{doubt}" : null;
     }
 }

@@ -5,34 +5,34 @@ internal sealed class WriteCheck(TypedStateMachine machine)
 {
     private readonly HashSet<StoredType> _reported = [];
 
-    /// <summary>Gets the first problem of each type, on a chain whose responses must stay as they are.</summary>
+    /// <summary>Gets the first doubt about each type, on a chain whose responses must stay as they are.</summary>
     public Action<string>? Warn { get; set; }
 
     /// <exception cref="InvalidOperationException">The value would not survive storage.</exception>
-    public void Check(object? value, ReadOnlySpan<byte> json, StoredType type)
+    public void Check(object? value, ReadOnlySpan<byte> json, StoredType type, bool hasInvalidText)
     {
         if (machine.IsFormat4)
         {
-            if (RoundTrip.Problem(value, json, type) is { } problem)
+            if (RoundTrip.Problem(value, json, type, hasInvalidText) is { } problem)
                 throw new InvalidOperationException($"{problem}.");
         }
-        else if (Warn is not null && !_reported.Contains(type) && ProblemOrFailure(value, json, type) is { } problem)
+        else if (Warn is not null && !_reported.Contains(type) && DoubtAbout(value, type, hasInvalidText) is { } doubt)
         {
             _reported.Add(type);
-            Warn(problem);
+            Warn(RecordTypes.NameOf(type.Json.Type) + doubt);
         }
     }
 
-    private static string? ProblemOrFailure(object? value, ReadOnlySpan<byte> json, StoredType type)
+    // Older replicas do not run the check, so it must not run the service's code, and no failure of it may reach the command.
+    private static string? DoubtAbout(object? value, StoredType type, bool hasInvalidText)
     {
         try
         {
-            return RoundTrip.Problem(value, json, type);
+            return hasInvalidText ? RoundTrip.InvalidText : type.DoubtAbout(value);
         }
         catch (Exception exception)
         {
-            // Older replicas do not run the check, so no failure of it may reach the command.
-            return $"{RecordTypes.NameOf(type.Json.Type)} cannot be read back: {exception.Message}";
+            return $" cannot be checked: {exception.Message}";
         }
     }
 }

@@ -102,8 +102,9 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         set
         {
             object? boxed = value;
+            var replacements = Utf8TextEncoder.Replacements;
             var row = TypedJson.Write(boxed, Json, Owner.IsFormat2);
-            Owner.Writes.Check(boxed, row, _stored!);
+            Owner.Writes.Check(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
             if (bytes.Length > IStateStore.MaxKeyBytes && Owner.IsFormat2)
             {

@@ -3,6 +3,8 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using CsCheck;
 using Google.Protobuf;
@@ -31,7 +33,7 @@ public sealed class ReadBackTests
                 IsStored(items.ToImmutableArray()), IsStored(items.ToImmutableList()), IsStored(ImmutableQueue.Create(items)),
                 IsStored<IImmutableList<int>>([.. items]), IsStored<IImmutableQueue<int>>([.. items]), IsStored<IList<int>>(items),
                 IsStored<IReadOnlyList<int>>(items.AsReadOnly()), IsStored<IReadOnlyCollection<int>>(new SortedSet<int>(items, order)),
-                IsStored(items.Select(item => item + 1)),
+                IsStored(items.Select(item => item + 1)), IsStored<ICollection<int>>(items),
             ];
             bool[] withUsualComparer =
             [
@@ -39,7 +41,7 @@ public sealed class ReadBackTests
                 IsStored(new SortedSet<int>(items, order)), IsStored(new SortedList<int, int>(pairs, order)),
                 IsStored(new SortedDictionary<int, int>(pairs, order)), IsStored(items.ToImmutableSortedSet(order)),
                 IsStored(pairs.ToImmutableSortedDictionary(order)), IsStored(pairs.ToImmutableSortedDictionary(null, equality)),
-                IsStored<ICollection<int>>(items.ToHashSet(equality)), IsStored(words.ToHashSet(text)), IsStored(words.ToImmutableSortedSet(text)),
+                IsStored(words.ToHashSet(text)), IsStored(words.ToImmutableSortedSet(text)),
                 IsStored(words.ToDictionary(word => word, text)), IsStored(words.ToImmutableSortedDictionary(word => word, _ => 1, text)),
             ];
             using var blocking = new BlockingCollection<int>();
@@ -81,6 +83,101 @@ public sealed class ReadBackTests
         static void Fails<T>(string problem, T item) => Assert.Contains(problem, ProblemOf(new Box<T>(item)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("private setter", "Wallet.IsFrozen would be lost")]
+    [InlineData("no setter", "Cart.Items would be lost")]
+    [InlineData("private field", "Batch.IsClosed would be lost")]
+    [InlineData("hidden", "Renamed.Id would be lost")]
+    [InlineData("set", "instead of HashSet")]
+    [InlineData("sorted set", "instead of SortedSet")]
+    [InlineData("reserved name", "Document cannot be read back")]
+    [InlineData("in a set", "[] would lose its comparer")]
+    [InlineData("in memory", "[] would lose its comparer")]
+    [InlineData("node", "would lose its comparer")]
+    [InlineData("lazy text", "half of a surrogate pair")]
+    [InlineData("lazy record", "another value")]
+    [InlineData("converter", "another value")]
+    public void A_loss_that_the_declared_members_do_not_show_fails_the_write(string kind, string expected)
+    {
+        var problem = kind switch
+        {
+            "private setter" => ProblemOf(new Wallet().Freeze()),
+            "no setter" => ProblemOf(new Cart { Items = { "tea" } }),
+            "private field" => ProblemOf(new Batch().Close()),
+            "hidden" => ProblemOf((Renamed)((Numbered)new Renamed() with { Id = 7 })),
+            "set" => ProblemOf<ICollection<int>>(new HashSet<int> { 1 }),
+            "sorted set" => ProblemOf<ICollection<int>>(new SortedSet<int> { 1 }),
+            "reserved name" => ProblemOf<Document>(new Invoice("a")),
+            "in a set" => ProblemOf<IEnumerable<ImmutableSortedSet<int>>>(new HashSet<ImmutableSortedSet<int>> { HighestFirst }),
+            "in memory" => ProblemOf(new ReadOnlyMemory<ImmutableSortedSet<int>>([HighestFirst])),
+            "node" => ProblemOf<JsonNode>(new JsonArray(new JsonObject(new JsonNodeOptions { PropertyNameCaseInsensitive = true }))),
+            "lazy text" => ProblemOf(Enumerable.Range(1, 1).Select(length => "😀"[..length])),
+            "lazy record" => ProblemOf(Enumerable.Range(1, 1).Select(cents => new Doubled(cents))),
+            _ => ProblemOf(new Serials([1, 1])),
+        };
+
+        Assert.Contains(expected, problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_absent_list_is_no_loss()
+    {
+        Grown[] row = [new(new Checked(1)), new(new Checked(2), [1])];
+        var type = StoredType.Of(row.GetType(), new JsonRules(2, FillsLists: true));
+
+        Assert.Null(RoundTrip.Problem(row, TypedJson.Write(row, type.Json, isFormat2: true), type, hasInvalidText: false));
+    }
+
+    [Fact]
+    public void A_cache_or_an_unchanged_field_is_no_loss()
+    {
+        var batch = new Batch { 1, 2 };
+        Assert.Equal(3, batch.Total);
+
+        Assert.Null(ProblemOf((batch, new Wallet { Euros = 1 }, new Cart(), new Renamed(), JsonNode.Parse("[{}]"))));
+    }
+
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(3, -1)]
+    [InlineData(4, 1)]
+    [InlineData(4, -1)]
+    public void A_row_is_serialized_once_even_if_it_is_unreadable(int format, int size)
+    {
+        var runs = 0;
+
+        WarningsOf((new Serials(Enumerable.Range(0, 3).Select(_ => ++runs)), new Checked(1) with { Size = size }), format);
+
+        Assert.Equal(3, runs);
+    }
+
+    [Fact]
+    public void The_warning_runs_no_getter_or_enumerator()
+    {
+        var (record, list) = (new CountedReads(), new CountedList());
+
+        WarningsOf<Document>(record, format: 3);
+        WarningsOf<IReadOnlyCollection<Checked>>(list, format: 3);
+
+        Assert.Equal((2, 1), (record.Reads, list.Runs));
+        Assert.Contains(".Item2 may lose its comparer", Assert.Single(WarningsOf((1, HighestFirst), format: 3)), StringComparison.Ordinal);
+        Assert.Empty(WarningsOf(("\uFFFD", ImmutableSortedSet.Create(1)), format: 3));
+    }
+
+    [Fact]
+    public void A_replacement_character_does_not_make_a_write_expensive() =>
+        Assert.InRange(AllocatedBy(("\uFFFD", new int[50_000])), 0, 2 * AllocatedBy(("a", new int[50_000])));
+
+    [Fact]
+    public void The_cost_of_an_unreadable_row_does_not_grow_with_its_depth()
+    {
+        var leaf = new Link(null, new Checked(1) with { Size = -1 }, [.. new int[50_000]]);
+        var deep = Enumerable.Range(0, 50).Aggregate(leaf, (next, _) => new Link(next, null, []));
+
+        Assert.Contains("cannot be read back: negative", ProblemOf(deep), StringComparison.Ordinal);
+        Assert.InRange(AllocatedBy(deep), 0, 5 * AllocatedBy(leaf));
+    }
+
     [Fact]
     public void Unusual_rows_that_lose_nothing_are_stored()
     {
@@ -119,7 +216,7 @@ public sealed class ReadBackTests
         machine.Writes.Warn = warnings.Add;
 
         Assert.Equal("\0\"3\""u8.ToArray(), machine.Run(Machines.Command(1, "Do", "{}"), format: format));
-        Assert.StartsWith("Omitted.Tries would be", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.StartsWith("Omitted has code", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -157,7 +254,115 @@ public sealed class ReadBackTests
         return ((IExplainedMachine)machine).LastFailure?.Message;
     }
 
+    private static List<string> WarningsOf<T>(T row, int format)
+    {
+        var machine = new OneTable<int, T>(rows => (rows[1] = row) is null);
+        List<string> warnings = [];
+        machine.Writes.Warn = warnings.Add;
+        machine.Run(Machines.Command(1, "Do", "{}"), format: format);
+        return warnings;
+    }
+
+    private static long AllocatedBy<T>(T row)
+    {
+        _ = ProblemOf(row);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        _ = ProblemOf(row);
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    }
+
     private sealed record Box<T>(T Item);
+
+    private sealed record Link(Link? Next, Checked? Leaf, ImmutableArray<int> Load);
+
+    private sealed record Grown(Checked Size, [Since(2)] ImmutableArray<int> Added = default);
+
+    private abstract class Priced
+    {
+        public long Cents { get; set; }
+
+        public decimal Euros { get => Cents / 100m; set => Cents = (long)(value * 100); }
+    }
+
+    private sealed class Wallet : Priced
+    {
+        public bool IsFrozen { get; private set; }
+
+        public Wallet Freeze()
+        {
+            IsFrozen = true;
+            return this;
+        }
+    }
+
+    private sealed class Cart : Priced
+    {
+        public List<string> Items { get; } = [];
+    }
+
+    private sealed class Batch : List<int>
+    {
+        private int _closings;
+        private int? _total;
+
+        public bool IsClosed => _closings > 0;
+
+        public int Total => _total ??= this.Sum();
+
+        public Batch Close()
+        {
+            _closings++;
+            return this;
+        }
+    }
+
+    private record Numbered
+    {
+        public int Id { get; init; }
+    }
+
+    private sealed record Renamed : Numbered
+    {
+        public new string Id { get; init; } = "";
+    }
+
+    [JsonDerivedType(typeof(Invoice), "invoice")]
+    [JsonDerivedType(typeof(CountedReads), "counted")]
+    private abstract record Document;
+
+    private sealed record Invoice([property: JsonPropertyName("$schema")] string Schema) : Document;
+
+    private sealed record CountedReads : Document
+    {
+        public int Reads { get => ++field; set; }
+    }
+
+    private sealed class CountedList : IReadOnlyCollection<Checked>
+    {
+        public int Runs { get; private set; }
+
+        public int Count => 0;
+
+        public IEnumerator<Checked> GetEnumerator()
+        {
+            Runs++;
+            yield break;
+        }
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    [JsonConverter(typeof(DistinctSerials))]
+    private sealed record Serials(IEnumerable<int> All);
+
+    private sealed class DistinctSerials : JsonConverter<Serials>
+    {
+        public override Serials Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(JsonSerializer.Deserialize<int[]>(ref reader, options)!.Distinct());
+
+        public override void Write(Utf8JsonWriter writer, Serials value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value.All, options);
+    }
 
     private sealed record Omitted([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Tries = 3);
 
