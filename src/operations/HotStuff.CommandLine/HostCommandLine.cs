@@ -17,11 +17,12 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 
     public ParseResult Parse(string[] arguments)
     {
-        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = new ArgumentFiles().TryReplace };
+        var files = new ArgumentFiles();
+        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = files.TryReplace };
         var asked = commands.Where(command => arguments is [var first, ..] && command.Name == first).ToArray();
         var root = Create(asked.Length > 0 ? asked : commands);
         return root.Subcommands.OfType<KvCommand>().Any()
-            ? ValueArgument.Parse(arguments, words => root.Parse(words, configuration))
+            ? ValueArgument.Parse(arguments, files, words => root.Parse(words, configuration))
             : root.Parse(arguments, configuration);
     }
 

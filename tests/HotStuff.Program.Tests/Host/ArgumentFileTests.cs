@@ -1,3 +1,4 @@
+using System.IO.Pipes;
 using System.Text;
 
 namespace HotStuff.Host.Tests;
@@ -67,17 +68,42 @@ public sealed class ArgumentFileTests : IDisposable
     [InlineData("cas k @value @value", "\"a\" b\n")]
     [InlineData("cas k @value", "b")]
     [InlineData("put k @options v", "v")]
+    [InlineData("put @nested", "\"a\" b\n")]
+    [InlineData("cas k @value @options @value", "\"a\" b\n")]
     [InlineData("put - -- -", "-")]
     public void Only_a_file_that_stands_for_a_value_is_not_split(string line, string expected)
     {
         File.WriteAllText(_directory.File("value"), "\"a\" b\n");
         File.WriteAllText(_directory.File("options"), "--dir local\n");
+        File.WriteAllText(_directory.File("nested"), $"k \"@{_directory.File("value")}\"\n");
 
         var parsed = Program.CommandLine.Parse(["kv", .. line.Split(' ').Select(word => word[0] == '@' ? $"@{_directory.File(word[1..])}" : word)]);
 
         Assert.Empty(parsed.Errors);
         var value = (ValueArgument)parsed.CommandResult.Command.Arguments[^1];
         Assert.Equal(expected, value.ReadFile(parsed, 100) is { } file ? Encoding.UTF8.GetString(file) : parsed.GetValue(value));
+    }
+
+    [Fact]
+    public void A_dash_in_a_file_of_arguments_stands_for_standard_input()
+    {
+        File.WriteAllText(_directory.File("words"), "k -");
+
+        Assert.Equal(
+            Program.CommandLine.Parse(["kv", "put", "k", "-"]).GetValue<string>("VALUE"),
+            Program.CommandLine.Parse(["kv", "put", $"@{_directory.File("words")}"]).GetValue<string>("VALUE"));
+    }
+
+    [PlatformFact(Needs.Linux)]
+    public void An_empty_pipe_is_no_value_under_any_name()
+    {
+        using var writer = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
+        using var reader = writer.ClientSafePipeHandle;
+        var parsed = Program.CommandLine.Parse(["kv", "put", "k", $"@/dev/fd/{writer.GetClientHandleAsString()}"]);
+        var value = (ValueArgument)parsed.CommandResult.Command.Arguments[^1];
+        writer.SafePipeHandle.Close();
+
+        Assert.Contains("is empty", Assert.Throws<ProblemException>(() => value.ReadFile(parsed, 100)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

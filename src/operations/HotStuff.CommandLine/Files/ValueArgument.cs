@@ -8,22 +8,23 @@ internal sealed class ValueArgument(string name) : Argument<string>(name)
 {
     // Hides a path from the parser, which would split the file into arguments. No argument of a process can contain it.
     private const char PathMark = '\0';
+    private const int MaxAmbiguousFiles = 8;
+    private const int MaxArgumentFiles = 256;
 
     /// <summary>Parses a command line. A file in a value's place still holds arguments if the line is valid only that way.</summary>
-    public static ParseResult Parse(string[] arguments, Func<string[], ParseResult> parse)
+    public static ParseResult Parse(string[] arguments, ArgumentFiles files, Func<string[], ParseResult> parse)
     {
         ParseResult? preferred = null;
-        for (var start = 0; ;)
+        for (int split = 0, choices = 1; split < choices; split++)
         {
-            var marked = MarkPaths(arguments, start, parse);
-            var parsed = parse(marked);
+            var parsed = parse(MarkPaths(arguments, split, files, parse, out var ambiguous));
             if (parsed.Errors.Count == 0)
                 return parsed;
             preferred ??= parsed;
-            if (Array.FindIndex(marked, start, word => word is [PathMark, ..]) is not (>= 0 and var first))
-                return preferred;
-            start = first + 1;
+            choices = Math.Max(choices, 1 << Math.Min(ambiguous, MaxAmbiguousFiles));
         }
+
+        return preferred!;
     }
 
     /// <summary>Reads the file that the argument names; null if the argument is the value itself. It may block.</summary>
@@ -34,7 +35,8 @@ internal sealed class ValueArgument(string name) : Argument<string>(name)
         var (source, literal) = path == "-" ? ("standard input", "put -- before it") : (path, $"write '@@{path}'");
         try
         {
-            using var input = Pipe.Open(path, FileAccess.Read) ?? new Pipe(File.OpenRead(path));
+            var pipe = Pipe.Open(path, FileAccess.Read);
+            using var input = pipe ?? new Pipe(File.OpenRead(path));
             if (input.IsTerminal)
                 throw Problem("is a terminal");
             using var bytes = new MemoryStream();
@@ -42,7 +44,7 @@ internal sealed class ValueArgument(string name) : Argument<string>(name)
             while (bytes.Length <= maxBytes && input.Read(buffer) is > 0 and var count)
                 bytes.Write(buffer, 0, count);
             // A command that has failed leaves its pipe empty, and must not erase a value.
-            if (bytes.Length == 0 && path == "-")
+            if (bytes.Length == 0 && pipe is not null && path != "/dev/null")
                 throw Problem("is empty; for an empty value write ''");
             return bytes.Length <= maxBytes
                 ? bytes.ToArray()
@@ -57,17 +59,29 @@ internal sealed class ValueArgument(string name) : Argument<string>(name)
             ProblemException.Usage($"{Name} comes from {source}, which {cause}; for the text itself {literal}");
     }
 
-    private static string[] MarkPaths(string[] arguments, int start, Func<string[], ParseResult> parse)
+    // Expands the files of arguments, since they may name a value's file too. Each file in a value's place is ambiguous, and has a bit in
+    // split that says whether it holds arguments.
+    private static string[] MarkPaths(
+        string[] arguments, int split, ArgumentFiles files, Func<string[], ParseResult> parse, out int ambiguous)
     {
         string[] marked = [.. arguments];
-        for (var i = start; i < marked.Length && marked[i] != "--"; i++)
+        ambiguous = 0;
+        for (int i = 0, expanded = 0; i < marked.Length && marked[i] != "--"; i++)
         {
-            if (marked[i] is not ("-" or ['@', not '@', ..]))
+            if (marked[i] is not (("-" or ['@', not '@', ..]) and var given))
                 continue;
-            var path = PathMark + marked[i].TrimStart('@');
+            var path = PathMark + given.TrimStart('@');
             // The later arguments are left out, because parsing them would read their files.
-            if (PathsIn(parse([.. marked[..i], path])) > marked.Count(word => word is [PathMark, ..]))
+            var isValue = PathsIn(parse([.. marked[..i], path])) > marked.Count(word => word is [PathMark, ..]);
+            if (isValue && (given == "-" || (split & (1 << ambiguous++)) == 0))
+            {
                 marked[i] = path;
+            }
+            else if (given != "-" && expanded++ < MaxArgumentFiles && files.TryReplace(given[1..], out var words, out _))
+            {
+                marked = [.. marked[..i], .. words!, .. marked[(i + 1)..]];
+                i--;
+            }
         }
 
         return marked;
