@@ -80,7 +80,6 @@ internal sealed record MemberChanges
 
         var observerKeys = joining[voting..].ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token));
         var members = needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null;
-        RequireUnused(observerKeys.Concat(members?.Keys ?? []), current);
         return new DraftedMembers(
             members,
             [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
@@ -97,16 +96,6 @@ internal sealed record MemberChanges
         };
 
         ReplicaId NumberOf(int position) => new(current.NextReplica + position);
-    }
-
-    /// <summary>A rotation that adopted a current key would leave that key valid.</summary>
-    private static void RequireUnused(IEnumerable<ReplicaKeys> made, EpochConfiguration current)
-    {
-        foreach (var key in made.SelectMany(keys => new[] { keys.Identity, keys.Share }).OfType<HsmKey>())
-        {
-            if (current.Terms.Nodes.FirstOrDefault(node => node.IdentityKey == key.PublicKey || node.ShareKey == key.PublicKey) is { } user)
-                throw new ConfigurationProblemException($"--hsm-keys names a key that {user.Replica} already uses; generate new keys");
-        }
     }
 
     private static List<Validator> Named(string option, string? list, IEnumerable<Validator> allowed, string kind) =>
@@ -154,6 +143,26 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
     public required IReadOnlyList<(ReplicaId Old, ReplicaId New)> Replacements { get; init; }
 
     public required IReadOnlyList<ReplicaKeys> ObserverKeys { get; init; }
+
+    /// <summary>Rejects an adopted key that has or had another use, because its holders could sign for the replica.</summary>
+    /// <param name="epochs">The chain's epochs, up to the current one.</param>
+    /// <param name="next">The draft, which may add authorities.</param>
+    public void RequireUnusedKeys(IReadOnlyList<EpochConfiguration> epochs, NextEpoch next)
+    {
+        var authorities = epochs.Append(next.Configuration)
+            .SelectMany(epoch => epoch.Limits.Owners.All.SelectMany(owner => owner.Keys).Concat(epoch.Limits.Authorities?.Keys ?? []))
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var key in ObserverKeys.Concat(Keys?.Keys ?? []).SelectMany(keys => new[] { keys.Identity, keys.Share }).OfType<HsmKey>())
+        {
+            var uses = from epoch in epochs
+                       from node in epoch.Terms.Nodes
+                       where node.IdentityKey == key.PublicKey || node.ShareKey == key.PublicKey
+                       let tense = epoch.Epoch == epochs[^1].Epoch ? "already uses" : $"used in epoch {epoch.Epoch.Number}"
+                       select $"a key that {node.Replica} {tense}";
+            if ((authorities.Contains(key.PublicKey) ? "an authority's key" : uses.LastOrDefault()) is { } use)
+                throw new ConfigurationProblemException($"--hsm-keys names {use}; generate new keys");
+        }
+    }
 
     /// <summary>
     /// Writes the epoch file and the new key files, and returns the lines to print. Writes nothing if a key file already exists.

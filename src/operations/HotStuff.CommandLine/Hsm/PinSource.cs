@@ -20,8 +20,8 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
     private const int MaxBytes = 1024;
     private static readonly TimeSpan OtherLoginTimeout = TimeSpan.FromSeconds(2);
 
-    // Some tokens need a login for each session, and the user types the PIN only once.
-    private readonly ConcurrentDictionary<string, byte[]> _typed = new(StringComparer.Ordinal);
+    // The PIN that each token last accepted. Some tokens need a login for each session, and the user types the PIN only once.
+    private readonly ConcurrentDictionary<string, byte[]> _accepted = new(StringComparer.Ordinal);
 
     /// <summary>Calls <paramref name="logIn"/> at most once. It returns null on success.</summary>
     /// <exception cref="HsmException">The login failed, or was not attempted.</exception>
@@ -29,10 +29,10 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
     {
         if (path is null)
         {
-            var pin = _typed.TryRemove(token, out var accepted) ? accepted : Prompt(token);
+            var pin = _accepted.TryRemove(token, out var accepted) ? accepted : Prompt(token);
             if (logIn(pin) is { } typo)
                 throw new HsmException(token, typo.Reason);
-            _typed[token] = pin;
+            _accepted[token] = pin;
             return;
         }
 
@@ -46,7 +46,7 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
             if (!SpinWait.SpinUntil(() => TryCreate(marker), isUnattended ? TimeSpan.Zero : OtherLoginTimeout))
                 throw new HsmException(token, $"an earlier login failed or did not finish; {advice}");
             // Read only now: the operator corrects the PIN before deleting the marker.
-            var failure = LogInWith(file, logIn);
+            var failure = LogInWith(token, file, logIn);
             if (failure is { MayCount: true })
                 throw new HsmException(token, $"{failure.Reason}; {advice}");
             File.Delete(marker);
@@ -64,7 +64,7 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
         }
     }
 
-    private static LoginFailure? LogInWith(string file, Func<byte[], LoginFailure?> logIn)
+    private LoginFailure? LogInWith(string token, string file, Func<byte[], LoginFailure?> logIn)
     {
         byte[] pin;
         try
@@ -78,8 +78,14 @@ internal sealed class PinSource(string? path, string? stateDirectory, bool isUna
 
         if (Ascii.Trim(pin).GetOffsetAndLength(pin.Length).Length is not (> 0 and var visible))
             return new LoginFailure($"{file} is empty; allowed: the user PIN", MayCount: false);
-        // A PIN may really have such spaces, so they are neither removed nor rejected.
         var failure = logIn(pin);
+        if (failure is null)
+            _accepted[token] = pin;
+        else if (failure.MayCount)
+            _accepted.TryRemove(token, out _);
+        else if (failure.IsAmbiguous && !pin.AsSpan().SequenceEqual(_accepted.GetValueOrDefault(token)))
+            failure = failure with { MayCount = true };
+        // A PIN may really have such spaces, so they are neither removed nor rejected.
         return failure is { MayCount: true } && visible < pin.Length
             ? failure with { Reason = $"{failure.Reason} (the file has white space before or after the PIN, which counts as part of it)" }
             : failure;

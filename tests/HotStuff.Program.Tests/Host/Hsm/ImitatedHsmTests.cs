@@ -107,6 +107,30 @@ public sealed class ImitatedHsmTests : IDisposable
         Assert.Contains("a key that r0 already uses", (await _hsm.RunAsync(Draft)).Error, StringComparison.Ordinal);
     }
 
+    [PlatformFact(Needs.ImitatedHsm)]
+    public async Task A_replica_adopts_neither_a_retired_key_nor_that_of_an_authority()
+    {
+        const string Draft = "epoch draft --rotate 0 --hsm device --hsm-keys";
+        foreach (var name in (string[])["identity", "share", "authority", "spare"])
+            _hsm.GenerateKey(Pin, name, id: name);
+        await RunAsync(
+            $"member create alpha --host 127.0.0.1 --base-port {FreePorts.BasePort()} --hsm device --hsm-keys identity,share "
+                + "--authority --authority-hsm-key authority",
+            "member assemble alpha.member.json --chain ledger",
+            "member check genesis.json");
+        using var signer = _hsm.Start(SignerLine);
+        using var node = _hsm.Start("node --signer unix:signer.sock --data data");
+        await Processes.LineWithAsync(node.StandardOutput, "ready:");
+        _ = node.StandardOutput.ReadToEndAsync();
+        await RunAsync(
+            "epoch draft --rotate 0 --hsm device",
+            "epoch approve epoch-1.json --key replica-0.key --key replica-0.key.next",
+            "epoch submit epoch-1.json");
+
+        await FailsAsync($"{Draft} authority,spare --out a/epoch.json", 2, "an authority's key");
+        await FailsAsync($"{Draft} spare,identity --out b/epoch.json", 2, "a key that r0 used in epoch 0");
+    }
+
     [PlatformTheory(Needs.ImitatedHsm)]
     [InlineData("other", "02", "sensitive", "0 private keys with the label")]
     [InlineData("wanted", "02", "readable", "copies may exist")]

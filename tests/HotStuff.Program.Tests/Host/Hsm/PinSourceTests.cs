@@ -1,4 +1,5 @@
 using System.Text;
+using Net.Pkcs11Interop.Common;
 
 namespace HotStuff.Host.Tests.Hsm;
 
@@ -73,6 +74,28 @@ public sealed class PinSourceTests : IDisposable
 
         LogIn(Check);
         Assert.Equal(1, _attempts);
+    }
+
+    [Fact]
+    public void An_ambiguous_error_is_retried_only_with_a_PIN_that_has_succeeded()
+    {
+        var pins = new PinSource(PinFile, null, isUnattended: true);
+        Write("right pin");
+        Assert.True(StopsLogins());
+        File.Delete(Marker);
+
+        pins.LogIn("vault", Check);
+        Assert.False(StopsLogins());
+        Assert.False(StopsLogins());
+
+        Write("mistyped");
+        Assert.True(StopsLogins());
+
+        bool StopsLogins()
+        {
+            Assert.Throws<HsmException>(() => pins.LogIn("vault", _ => LoginFailure.Of(CKR.CKR_FUNCTION_FAILED, reportsWrongPin: false)));
+            return File.Exists(Marker);
+        }
     }
 
     private void Write(string pin) => ConfigurationFile.ReplaceSecret(PinFile, Encoding.UTF8.GetBytes(pin));

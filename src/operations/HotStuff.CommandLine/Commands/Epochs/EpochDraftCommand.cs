@@ -126,6 +126,7 @@ internal sealed class EpochDraftCommand : HostCommand
             members?.Commitments,
             owners: identities with { Founders = chain.Genesis.Founders, Replacements = drafted.Replacements });
         next = moves.ListIn(next, current);
+        drafted.RequireUnusedKeys([.. status.Epochs?.All ?? [], current], next);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
         var plan = distributed ? EpochPlan.Of(next.Configuration, drafted.Renewed, arguments.GetValue(_refresh)) : null;

@@ -98,6 +98,7 @@ internal sealed class EpochSalvageCommand : FileCommand
         var members = _keys.MembersAfter(arguments, status.Configuration);
         var draft = carried.Draft(salvage, members, _keys.Owners(arguments, genesis), _keys.Revocations(arguments));
         var next = moves.ListIn(draft, status.Configuration);
+        members.RequireUnusedKeys([.. status.Epochs?.All ?? [], status.Configuration], next);
         // The first line names the file, which PrintDraft does too.
         Terminal.Lines(members.Save(file, next).Skip(1));
         Terminal.Lines(moves.Replicas.Select(moved => $"{moved} will be {next.Configuration.FindNode(moved)!.Address.Describe()}"));
