@@ -44,6 +44,7 @@ public static class MoveCommand
             SnapshotStore = Database.SnapshotStore,
             ReadJournal = Database.ReadJournal,
             PersistenceIds = database.PersistenceIds(),
+            PersistenceIdsAreComplete = true,
             // This read journal reports the bank's tag with each event. Many others need its name here.
             Tags = [],
             Offsets = offset is { } old ? [new ProjectionOffset(DepositTagger.Tag, Offset.Sequence(old))] : [],

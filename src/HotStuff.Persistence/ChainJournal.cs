@@ -31,7 +31,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         using var afterDeletions = await _deletions.EnterAsync(persistenceId);
         using var afterWrites = await _writes.EnterAsync(persistenceId);
         var end = await EventsOf(persistenceId).EndAsync(cancellationToken);
-        await _store.Import.CheckAsync(hasData: end.Position > 0, cancellationToken);
+        await _store.Import.CheckRecoveryAsync(persistenceId, hasData: end.Position > 0, cancellationToken);
         if (end.Position == 0 && _sharedSpace is not null)
             await _sharedSpace.CheckEventsAsync(persistenceId, cancellationToken);
         RecoveryReads.Current.End = end;
@@ -124,7 +124,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         async Task<long> HighestAsync()
         {
             using var afterWrites = await _writes.EnterAsync(persistenceId, isShared: true);
-            await _store.Import.CheckAsync(hasData: false, cancellationToken);
+            await _store.Import.CheckWriteAsync(persistenceId, hasData: false, cancellationToken);
             return (await EventsOf(persistenceId).EndAsync(cancellationToken)).Position;
         }
     }
@@ -132,7 +132,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
     private async Task AppendAsync(Append append, CancellationToken cancellation)
     {
         var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
-        await _store.Import.CheckAsync(hasData: false, cancellation);
+        await _store.Import.CheckWriteAsync(append.Id, hasData: false, cancellation);
         try
         {
             await _store.SubmitAsync(command, append.Events.Memory, isKept: false, cancellation);

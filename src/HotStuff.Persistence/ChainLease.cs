@@ -32,6 +32,8 @@ internal sealed class ChainLease : Lease
         : base(settings)
     {
         StoreClient.Checked(settings.LeaseName, "the name of the lease");
+        if (settings.LeaseName == ImportMark.Name)
+            throw new ArgumentException($"the lease name {ImportMark.Name} is reserved for imports; choose another", nameof(settings));
         StoreClient.RequireAtMost(
             EventLimits.LeaseTicks / TimeSpan.TicksPerSecond, (long)Times.HeartbeatTimeout.TotalSeconds, "heartbeat-timeout", "seconds");
         (_store, _log) = (StoreClient.Of(system, settings.LeaseConfig), Logging.GetLogger(system, typeof(ChainLease)));

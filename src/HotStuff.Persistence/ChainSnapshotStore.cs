@@ -73,7 +73,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         try
         {
             if (!upload.IsImported)
-                await _store.Import.CheckAsync(hasData: saves > 0, cancellationToken);
+                await _store.Import.CheckWriteAsync(metadata.PersistenceId, hasData: saves > 0, cancellationToken);
             await new Blobs(_store).UploadAsync(upload.Bytes, isKept: true, SubmitAsync, cancellationToken);
         }
         catch (StoreException refusal)
@@ -98,7 +98,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     {
         if (!StoreClient.IsValidId(persistenceId))
             return;
-        await _store.Import.CheckAsync(hasData: false, cancellationToken);
+        await _store.Import.CheckWriteAsync(persistenceId, hasData: false, cancellationToken);
         await foreach (var chunk in ListAsync(persistenceId, criteria, cancellationToken).Chunk(DeletionsInFlight))
         {
             await Task.WhenAll(chunk.Select(info => _store.SubmitAsync(

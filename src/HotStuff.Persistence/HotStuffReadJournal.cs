@@ -26,7 +26,7 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
         var (persistence, journal) = (Akka.Persistence.Persistence.Instance.Apply(system), config.GetString("write-plugin"));
         journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
         _store = StoreClient.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
-        _sharedSpace = SharedSpaceGuard.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
+        _sharedSpace = SharedSpaceGuard.OfQueries(system, config, PluginSections.Journal(system.Settings.Config, journal));
         _isStrict = config.GetString(DeletionCheck.Setting) switch
         {
             null or "by-id" => (true, false),

@@ -32,7 +32,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         using var subscription = isLive ? store.Follower.Subscribe(index, name, last) : null;
         if (subscription is not null)
             await subscription.Started.WaitAsync(cancellation);
-        var end = await AskAsync(CheckedEndAsync, cancellation);
+        var end = await CheckedAsync(await EndAsync(cancellation));
         if (index != EventIndex.ById && first - 1 > end.Position)
         {
             throw new InvalidOperationException(
@@ -49,15 +49,16 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             first = Math.Max(first, end.Position + 1);
             if (subscription is null || first > last)
                 yield break;
-            end = await subscription.NextAsync(cancellation);
+            end = await CheckedAsync(await subscription.NextAsync(cancellation));
         }
 
-        async Task<IndexEnd> CheckedEndAsync()
+        Task<IndexEnd> CheckedAsync(IndexEnd current) => AskAsync(() => CheckOnceAsync(current), cancellation);
+
+        async Task<IndexEnd> CheckOnceAsync(IndexEnd current)
         {
-            var current = await EndAsync(cancellation);
             await store.Import.CheckAsync(hasData: current.Position > 0, cancellation);
             if (current.Position == 0 && SharedSpace is not null)
-                await SharedSpace.CheckDefaultJournalAsync(cancellation);
+                await SharedSpace.CheckQueryAsync(index, name, cancellation);
             return current;
         }
     }

@@ -12,81 +12,124 @@ internal sealed class SharedSpaceGuard
 {
     public const string Setting = "ignore-shared-space";
 
+    private readonly ActorSystem _system;
     private readonly StoreClient _own;
     private readonly StoreClient _shared;
-    private readonly bool _hasDefaultJournal;
+    private readonly StoreClient? _defaultJournal;
+    private readonly bool _isDefault;
+    private volatile bool _hasData;
     private volatile bool _isSettled;
 
-    private SharedSpaceGuard(StoreClient own, StoreClient shared, bool hasDefaultJournal) =>
-        (_own, _shared, _hasDefaultJournal) = (own, shared, hasDefaultJournal);
+    private SharedSpaceGuard(ActorSystem system, StoreClient own, StoreClient? defaultJournal, bool isDefault) =>
+        (_system, _own, _shared, _defaultJournal, _isDefault) = (system, own, StoreClient.Of(system), defaultJournal, isDefault);
 
     public string Advice =>
         $"Version 0.3.0 ignored space and genesis-file in a plugin's section, and used the space {_shared.Space} of "
         + $"{StoreSettings.Section}. Remove them from the plugin's section to continue there, or set {Setting} = on";
 
+    private bool IsOnOtherChain => _own.Place.GenesisFile != _shared.Place.GenesisFile;
+
     /// <summary>Null if the plugin needs no guard.</summary>
-    public static SharedSpaceGuard? Of(ActorSystem system, params Config?[] plugins)
+    public static SharedSpaceGuard? Of(ActorSystem system, Config? plugin) => Create(system, isDefaultReadJournal: false, plugin);
+
+    /// <summary>Null unless the queries are those of the default plugins. Others may wait for another application's first event.</summary>
+    public static SharedSpaceGuard? OfQueries(ActorSystem system, Config plugin, Config journal)
     {
-        var (root, own, shared) = (system.Settings.Config, StoreClient.Of(system, plugins), StoreClient.Of(system));
-        var confirming = plugins.Append(root.GetConfig(StoreSettings.Section)).FirstOrDefault(one => one?.HasPath(Setting) == true);
-        if (own.Place == shared.Place || !shared.HasChain || RawSystem.Is(system) || confirming?.GetBoolean(Setting) == true)
-            return null;
-        var journal = root.GetString("akka.persistence.journal.plugin") is { Length: > 0 } id ? PluginSections.Journal(root, id) : null;
-        var isOnChain = Type.GetType(journal?.GetString("class") ?? "") == typeof(ChainJournal);
-        return new SharedSpaceGuard(own, shared, isOnChain && StoreClient.Of(system, journal).Place == own.Place);
+        // Akka does not tell a read journal its id.
+        var (root, standard) = (system.Settings.Config, system.Settings.Config.GetConfig(HotStuffReadJournal.Identifier));
+        var isDefault = plugin.GetString("write-plugin") == standard?.GetString("write-plugin")
+            && StoreSettings.Of(root, plugin) == StoreSettings.Of(root, standard);
+        return Create(system, isDefault, plugin, journal) is { _isDefault: true } guard ? guard : null;
     }
 
-    /// <summary>Stops new actors too, whose events would split the application's data between two spaces.</summary>
-    public async Task CheckDefaultJournalAsync(CancellationToken cancellation)
-    {
-        if (_isSettled || !_hasDefaultJournal)
-            return;
-        if (await HasAsync(_own, EventIndex.Ids, "", cancellation))
-            _isSettled = true;
-        else
-            await RequireNoneAsync("the application's events", () => HasAsync(_shared, EventIndex.All, "", cancellation));
-    }
+    /// <summary>Call it for an index that is empty in the plugin's space.</summary>
+    public Task CheckQueryAsync(EventIndex index, string name, CancellationToken cancellation) =>
+        index == EventIndex.ById ? CheckEventsAsync(name, cancellation) : CheckSpaceAsync(cancellation);
 
     /// <summary>Call it for an id without events in the plugin's space.</summary>
     public async Task CheckEventsAsync(string id, CancellationToken cancellation)
     {
-        await CheckDefaultJournalAsync(cancellation);
-        await RequireNoneAsync($"the events of {id}", () => HasAsync(_shared, EventIndex.ById, id, cancellation));
+        await CheckSpaceAsync(cancellation);
+        await RequireNoneAsync($"the events of {id}", () => HasAsync(_shared, EventIndex.ById, id, cancellation), cancellation);
     }
 
     public async Task CheckSnapshotsAsync(string id, CancellationToken cancellation)
     {
-        await CheckDefaultJournalAsync(cancellation);
+        // An actor with events here has run with a later version.
+        if (_isSettled || (_isDefault && await HasAsync(_own, EventIndex.ById, id, cancellation)))
+            return;
+        await CheckSpaceAsync(cancellation);
         await CheckAsync($"the snapshots of {id}", one => one.Request(EventOperation.Snapshots, id).Number(long.MaxValue), cancellation);
     }
 
     public Task CheckLeaseAsync(string name, CancellationToken cancellation) =>
         CheckAsync($"the lease {name}", one => one.Request(EventOperation.Lease, name), cancellation);
 
+    private static SharedSpaceGuard? Create(ActorSystem system, bool isDefaultReadJournal, params Config?[] plugins)
+    {
+        var (root, own, shared) = (system.Settings.Config, StoreClient.Of(system, plugins), StoreClient.Of(system));
+        var confirming = plugins.Append(root.GetConfig(StoreSettings.Section)).FirstOrDefault(one => one?.HasPath(Setting) == true);
+        if (own.Place == shared.Place || !shared.HasChain || RawSystem.Is(system) || confirming?.GetBoolean(Setting) == true)
+            return null;
+        var journal = root.GetString("akka.persistence.journal.plugin") is { Length: > 0 } id ? PluginSections.Journal(root, id) : null;
+        var store = Type.GetType(journal?.GetString("class") ?? "") == typeof(ChainJournal) ? StoreClient.Of(system, journal) : null;
+        return new SharedSpaceGuard(system, own, store, isDefaultReadJournal || store?.Place == own.Place);
+    }
+
     private static async Task<bool> HasAsync(StoreClient store, EventIndex index, string name, CancellationToken cancellation) =>
         (await new IndexReader(store, index, name).EndAsync(cancellation)).Position > 0;
+
+    /// <summary>Stops new actors too, whose events would split the application's data between two spaces.</summary>
+    private async Task CheckSpaceAsync(CancellationToken cancellation)
+    {
+        if (_isDefault && !_isSettled && !await HasDataAsync(cancellation))
+            await RequireNoneAsync("the application's events", () => HasAsync(_shared, EventIndex.All, "", cancellation), cancellation);
+    }
+
+    private async Task<bool> HasDataAsync(CancellationToken cancellation) =>
+        _hasData = _hasData || await HasAsync(_own, EventIndex.Ids, "", cancellation);
+
+    private async Task<bool> UsesOwnChainAsync(CancellationToken cancellation) => await HasDataAsync(cancellation)
+        || (_defaultJournal is { } journal && journal.Place.GenesisFile == _own.Place.GenesisFile
+            && await HasAsync(journal, EventIndex.Ids, "", cancellation));
 
     private async Task CheckAsync(string subject, Func<StoreClient, WireWriter> query, CancellationToken cancellation)
     {
         if (!_isSettled && !await IsInAsync(_own))
-            await RequireNoneAsync(subject, () => IsInAsync(_shared));
+            await RequireNoneAsync(subject, () => IsInAsync(_shared), cancellation);
 
         // Both responses begin with a record. That of a lease which was released but never held has only zeros.
         async Task<bool> IsInAsync(StoreClient store) =>
             (await store.ReadAsync(query(store), cancellation)).Response.Rest.Span.ContainsAnyExcept((byte)0);
     }
 
-    private async Task RequireNoneAsync(string subject, Func<Task<bool>> isLeftBehind)
+    private async Task RequireNoneAsync(string subject, Func<Task<bool>> isLeftBehind, CancellationToken cancellation)
+    {
+        // An application that runs on its own chain must not depend on the shared one.
+        if (!_isSettled && IsOnOtherChain && await UsesOwnChainAsync(cancellation))
+            _isSettled = true;
+        if (!_isSettled && await AskSharedAsync(isLeftBehind))
+            throw new ConfigurationException($"the plugin's space {_own.Space} lacks {subject}, unlike the shared space. {Advice}");
+    }
+
+    private async Task<bool> AskSharedAsync(Func<Task<bool>> ask)
     {
         try
         {
-            if (!_isSettled && await isLeftBehind())
-                throw new ConfigurationException($"the plugin's space {_own.Space} lacks {subject}, unlike the shared space. {Advice}");
+            return await ask();
         }
-        catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.Denied)
+        catch (Exception failure) when (failure is ConfigurationException or HotStuffClientException { Reason: ClientFailure.Denied })
         {
-            // The application cannot have used a space that its grant does not cover.
+            // The application cannot have used a space for which it has no valid settings or no grant.
             _isSettled = true;
+            return false;
+        }
+        catch (Exception failure) when (IsOnOtherChain || failure is not (HotStuffClientException or OperationCanceledException))
+        {
+            // The caller's own timeout may hide the exception.
+            var problem = $"the plugin could not check whether its data is in the shared space. {Advice}";
+            SettingWarnings.Log(_system, problem);
+            throw new ConfigurationException($"{problem}. The cause: {failure.Message}", failure);
         }
     }
 }

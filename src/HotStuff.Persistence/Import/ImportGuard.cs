@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace HotStuff.Persistence;
 
 /// <summary>Keeps an application out of a space that has an <see cref="ImportMark"/>.</summary>
@@ -5,6 +7,12 @@ namespace HotStuff.Persistence;
 internal sealed class ImportGuard(StoreClient store, bool isDisabled)
 {
     public const string Setting = "ignore-unfinished-import";
+
+    private const int MaxEarlyIds = 100_000;
+
+    // The ids that were recovered while an import could still begin, with the mark's version at that time.
+    private readonly ConcurrentDictionary<string, long> _early = [];
+    private long _version;
 
     // A count of restores, because a restore may return to the middle of an import.
     private volatile int _inUseAt = -1;
@@ -15,15 +23,34 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
         var restores = store.Restores;
         if (isDisabled || _inUseAt == restores)
             return;
-        if (await new ImportMark(store).IsSetAsync(cancellation))
+        var mark = await new ImportMark(store).ReadAsync(cancellation);
+        if (mark.Holder.Length > 0)
         {
             throw new StoreException(
                 EventStatus.Conflict,
-                $"the import into the space {store.Space} has not finished; run it until it succeeds, or use another space");
+                $"the import into the space {store.Space} has not finished; run it until it succeeds, or use another space. "
+                + $"If the import was a mistake, set {StoreSettings.Section}.{Setting} = on to run on the data that the space has");
         }
 
+        Volatile.Write(ref _version, mark.Version);
         if (hasData)
             _inUseAt = restores;
+    }
+
+    public async ValueTask CheckRecoveryAsync(string id, bool hasData, CancellationToken cancellation)
+    {
+        await CheckAsync(hasData, cancellation);
+        _early.TryRemove(id, out _);
+        if (!isDisabled && _inUseAt != store.Restores && _early.Count < MaxEarlyIds)
+            _early[id] = Volatile.Read(ref _version);
+    }
+
+    /// <summary>Also throws for an actor that recovered before an import, which could replace or delete the imported data.</summary>
+    public async ValueTask CheckWriteAsync(string id, bool hasData, CancellationToken cancellation)
+    {
+        await CheckAsync(hasData, cancellation);
+        if (_early.TryGetValue(id, out var version) && version < Volatile.Read(ref _version))
+            throw new StoreException(EventStatus.Conflict, $"{id} recovered before the import into {store.Space}; restart the actor");
     }
 
     /// <summary>Call it after a checked write has succeeded.</summary>

@@ -6,9 +6,8 @@ namespace HotStuff.Persistence;
 /// </summary>
 internal sealed class ImportMark(StoreClient store)
 {
-    private const string Name = "hotstuff-import";
-
-    public async Task<bool> IsSetAsync(CancellationToken cancellation) => (await ReadAsync(cancellation)).Holder.Length > 0;
+    /// <summary><see cref="ChainLease"/> rejects this name, so no application can set, block or take over the mark.</summary>
+    public const string Name = "$hotstuff/import";
 
     /// <summary>Leaves a space alone that accepts no import, because the mark would stop its application for good.</summary>
     public async Task SetAsync(CancellationToken cancellation)
@@ -26,7 +25,7 @@ internal sealed class ImportMark(StoreClient store)
             await store.SubmitAsync(store.Request(EventOperation.Release, Name).Text(holder), cancellation);
     }
 
-    private async Task<LeaseState> ReadAsync(CancellationToken cancellation) =>
+    public async Task<LeaseState> ReadAsync(CancellationToken cancellation) =>
         LeaseState.Read((await store.ReadAsync(store.Request(EventOperation.Lease, Name), cancellation)).Response);
 
     private async Task<bool> AcceptsImportAsync(CancellationToken cancellation)

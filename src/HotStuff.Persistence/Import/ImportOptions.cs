@@ -24,6 +24,12 @@ public sealed class ImportOptions
     public required IEnumerable<string> PersistenceIds { get; init; }
 
     /// <summary>
+    /// Confirms that no id is missing. Otherwise the import fails if the old journal's offsets have gaps that the known ids do not explain,
+    /// or if events were deleted and <see cref="PersistenceIds"/> is empty.
+    /// </summary>
+    public bool PersistenceIdsAreComplete { get; init; }
+
+    /// <summary>
     /// The tags that the application queries, in addition to those of <see cref="Offsets"/>. Each must have an event. Other tags are copied
     /// only if <c>CurrentAllEvents</c> reports them, which many read journals do not, and Akka has no way to list tags.
     /// </summary>

@@ -22,13 +22,18 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
 
     private SourceQueries Queries => new(_source, options);
 
+    private ParallelOptions Parallelism => new() { MaxDegreeOfParallelism = IdsInFlight, CancellationToken = cancellation };
+
     public async Task<ImportResult> RunAsync()
     {
+        var hasNamedIds = _ids.Count > 0;
         await _source.StartAsync();
         await foreach (var id in _source.IdsAsync())
             _ids.Add(id);
         if (_ids.Count == 0 && !await SourceEventsAsync().AnyAsync(cancellation))
             throw new InvalidDataException($"{options.Journal} has no events, and no persistence ids were given; check its settings");
+        if (!await _writer.IsUnfinishedAsync())
+            await Parallel.ForEachAsync(_chain.IdsAsync(), Parallelism, async (id, _) => await RequireFromSourceAsync(id));
         await _writer.BeginAsync();
         await Queries.ValidateAsync();
         var deleted = new DeletedEvents(_source, options);
@@ -40,6 +45,7 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
         await ForEachIdAsync("copying highest numbers", async id => await deleted.CheckAsync(id, await CopyHighestAsync(id), cancellation));
         // Before any snapshot is copied, so that the next run may name another snapshot store.
         deleted.RequireConsent();
+        deleted.RequireAllIds(hasNamedIds);
         await ForEachIdAsync("copying snapshots", CopySnapshotsAsync);
 
         var tagged = await CompareEventsAsync(events);
@@ -58,6 +64,14 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
 
     private IAsyncEnumerable<StoredItem> SourceEventsAsync() =>
         options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : Queries.EventsAsync();
+
+    /// <summary>The replicas accept an import into a space whose application saves only snapshots, and the mark would stop it.</summary>
+    private async Task RequireFromSourceAsync(string id)
+    {
+        if (await _source.HighestAsync(id) == 0 && !await _source.SnapshotsAsync(id).AnyAsync(cancellation))
+            throw ImportComparison.Difference("persistence ids", "no more", $"\"{id}\"");
+        await _comparison.MissingAsync("snapshots", _source.SnapshotsAsync(id), _chain.SnapshotsAsync(id)).AnyAsync(cancellation);
+    }
 
     private async Task<long> CopyEventsAsync(DeletedEvents deleted)
     {
@@ -131,8 +145,7 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     private async Task ForEachIdAsync(string name, Func<string, Task> action)
     {
         var step = new ImportStep(options.Progress, name, _ids.Count);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = IdsInFlight, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(_ids, parallel, async (id, _) =>
+        await Parallel.ForEachAsync(_ids, Parallelism, async (id, _) =>
         {
             await action(id);
             step.Add();

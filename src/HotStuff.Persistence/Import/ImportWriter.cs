@@ -28,6 +28,8 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
 
     public async Task<long> EndAsync() => (await new IndexReader(_store, EventIndex.All, "").EndAsync(cancellation)).Position;
 
+    public async Task<bool> IsUnfinishedAsync() => (await new ImportMark(_store).ReadAsync(cancellation)).Holder.Length > 0;
+
     /// <summary>A space with data is marked only before a write, so that a mistaken import does not stop its application.</summary>
     public async Task BeginAsync()
     {

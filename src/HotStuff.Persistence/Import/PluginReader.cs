@@ -10,6 +10,9 @@ namespace HotStuff.Persistence;
 /// <summary>An event or snapshot. Its value is <see cref="Serialized"/>, unless the plugin has an encoding of its own.</summary>
 internal sealed record StoredItem(string Id, long Sequence, long Ticks, object Value, string Manifest, string[] Tags)
 {
+    /// <summary>The number of an event's offset in a query, or else 0.</summary>
+    public long Position { get; init; }
+
     public override string ToString() => $"number {Sequence} of \"{Id}\"";
 }
 
@@ -22,6 +25,8 @@ internal sealed class PluginReader(
     private const int PageEvents = 500;
 
     private readonly PersistenceExtension _plugins = Akka.Persistence.Persistence.Instance.Apply(system);
+
+    public bool ListsAllIds => Queries is HotStuffReadJournal;
 
     private IReadJournal? Queries => readJournalId is null ? null : system.ReadJournalFor<IReadJournal>(readJournalId);
 
@@ -103,7 +108,10 @@ internal sealed class PluginReader(
     {
         var (value, manifest) = one.Event as RawEvent ?? new RawEvent(one.Event, "");
         string[] tags = [.. (one.Tags ?? []).Order(StringComparer.Ordinal)];
-        return new StoredItem(one.PersistenceId, one.SequenceNr, one.Timestamp, value, manifest, tags);
+        return new StoredItem(one.PersistenceId, one.SequenceNr, one.Timestamp, value, manifest, tags)
+        {
+            Position = (one.Offset as Sequence)?.Value ?? 0,
+        };
     }
 
     private Source<EventEnvelope, NotUsed> Query(string? tag, Offset offset) => (tag is null

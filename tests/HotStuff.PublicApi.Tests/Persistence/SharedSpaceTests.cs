@@ -31,8 +31,55 @@ public sealed class SharedSpaceTests : IAsyncLifetime
         await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentAllEvents(null)));
         Assert.Equal("ok", await (await confirmed.RecoverAsync("new")).PersistAsync("event"));
 
-        // Like an application that has run with 0.4.0, it now needs no setting.
-        Assert.Empty((await app.RecoverAsync("a")).Events);
+        // Like an application that has run with 0.4.0, it now needs the setting only for ids of the shared space.
+        Assert.Empty((await app.RecoverAsync("newer")).Events);
+        Assert.Contains("events of a", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("a"))).Message);
+        await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentEventsByPersistenceId("a", 0, 9)));
+    }
+
+    [Fact]
+    public async Task The_default_read_journal_does_not_start_empty_but_another_may()
+    {
+        await using var app = new App(_chain, """
+            akka.persistence.query.journal.hotstuff.space = orders
+            partner { class = "HotStuff.Persistence.ReadJournalProvider, HotStuff.Persistence", space = partner }
+            """);
+
+        await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentAllEvents(null)));
+        Assert.Empty(await app.AllAsync(app.System.ReadJournalFor<HotStuffReadJournal>("partner").CurrentAllEvents(null)));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Plugins_need_the_shared_chain_only_until_their_own_has_data()
+    {
+        using var folder = new TemporaryDirectory();
+        var (chain, shared) = (folder.File("chain"), folder.File("shared.json"));
+        var own = $"genesis-file = {HoconPath.Quote(Path.Combine(chain, "genesis.json"))}";
+        var settings = $$"""
+            akka.persistence.journal.hotstuff { {{own}}, space = events }
+            akka.persistence.snapshot-store.hotstuff { {{own}}, space = snapshots }
+            akka.coordination.lease.hotstuff { {{own}}, heartbeat-timeout = 5m, lease-operation-timeout = 2m }
+            """;
+        // Fails each request at once, where an outage would take a timeout.
+        await File.WriteAllTextAsync(shared, "damaged");
+        try
+        {
+            (await HotStuffProcess.RunAsync(
+                Eventually.Deadline, "up", "--dir", chain, "--machine", "events", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}")).Succeeded();
+            await using App app = App.Of(shared, settings), confirmed = App.Of(shared, $"{settings}\n{Confirmed}");
+            var failure = await Assert.ThrowsAnyAsync<Exception>(() => app.RecoverAsync("a"));
+            await (await confirmed.RecoverAsync("a")).PersistAsync("event");
+
+            Assert.Equal(["event"], (await app.RecoverAsync("a")).Events);
+            Assert.Empty((await app.RecoverAsync("new")).Events);
+            Assert.True(await app.Lease("one").Acquire());
+            Assert.Contains("ignore-shared-space", failure.Message);
+        }
+        finally
+        {
+            await HotStuffProcess.RunAsync(Eventually.Deadline, "down", "--dir", chain);
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Akka;
+using Akka.Coordination;
 using Akka.Persistence.Fsm;
 using Akka.Streams.Dsl;
 using HotStuff.Client;
@@ -121,7 +122,7 @@ public sealed class ImportOptionsTests : IAsyncLifetime
             await early.RunAsync(actor => actor.DeleteMessages(long.MaxValue)),
             await early.PersistAsync("event"),
         ];
-        Assert.All(outcomes, outcome => Assert.Contains("has not finished", outcome));
+        Assert.All(outcomes, outcome => Assert.Matches("has not finished.*ignore-unfinished-import = on", outcome));
         Assert.Equal(PersistenceHealthStatus.Unhealthy, await _app.HealthAsync());
         await using var ignoring = new App(_link, "akka.persistence.hotstuff.ignore-unfinished-import = on");
         Assert.Empty((await ignoring.RecoverAsync("new")).Events);
@@ -145,6 +146,67 @@ public sealed class ImportOptionsTests : IAsyncLifetime
 
         await using var restarted = new App(_link, SettingsTests.Secret);
         Assert.Equal(1, (await restarted.RecoverAsync("mine")).Highest);
+    }
+
+    [Theory]
+    [InlineData("mine")]
+    [InlineData("a")]
+    [InlineData("b")]
+    public async Task A_mistaken_import_leaves_an_application_with_only_snapshots_alone(string id)
+    {
+        await _app.SaveAsync(id, 0, day: 1, "state");
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([], []));
+
+        await using var restarted = new App(_link, SettingsTests.Secret);
+        Assert.True(await restarted.RecoverAsync(id) is { Snapshot: "state", Highest: 0 });
+        Assert.Equal(0, _link.Count(EventOperation.Import));
+    }
+
+    [Fact]
+    public async Task No_lease_of_an_application_counts_as_an_import()
+    {
+        Assert.True(await LeaseNamed("hotstuff-import").Acquire());
+
+        Assert.Empty((await _app.RecoverAsync("a")).Events);
+        Assert.Contains("reserved", $"{Assert.ThrowsAny<Exception>(() => LeaseNamed(ImportMark.Name))}");
+
+        Lease LeaseNamed(string name) => LeaseProvider.Get(_app.System).GetLease(name, HotStuffPersistence.Lease.ConfigPath, "me");
+    }
+
+    [Fact]
+    public async Task An_open_query_delivers_nothing_of_an_unfinished_import()
+    {
+        var opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _link.Interrupt(EventOperation.Lease, () => Task.FromResult(opened.TrySetResult()));
+        var first = _app.AllAsync(_app.Queries.AllEvents(null).Take(1));
+        await opened.Task.Soon();
+
+        _link.Interrupt(EventOperation.Import, () => throw new IOException("killed"));
+        await Assert.ThrowsAsync<IOException>(() => ImportAsync([], []));
+
+        await Assert.ThrowsAsync<StoreException>(() => first);
+    }
+
+    [Fact]
+    public async Task An_actor_that_recovered_before_the_import_changes_nothing_until_it_restarts()
+    {
+        await _old.SaveAsync("b", 0, day: 1, "state");
+        var (a, b) = (await _app.RecoverAsync("a"), await _app.RecoverAsync("b"));
+
+        await ImportAsync([], []);
+
+        string[] outcomes =
+        [
+            await a.RunAsync(actor => actor.DeleteMessages(long.MaxValue)),
+            await b.RunAsync(actor => actor.SaveSnapshot("empty")),
+            await b.RunAsync(actor => actor.DeleteSnapshot(0)),
+            await b.PersistAsync("event"),
+        ];
+        Assert.All(outcomes, outcome => Assert.Contains("restart the actor", outcome));
+        b = await _app.RecoverAsync("b");
+        Assert.Equal("state", b.Snapshot);
+        Assert.Equal("ok", await b.PersistAsync("event"));
     }
 
     [Fact]

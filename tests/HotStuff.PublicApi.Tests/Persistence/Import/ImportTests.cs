@@ -62,6 +62,40 @@ public sealed class ImportTests : IAsyncLifetime
         Assert.Contains("the source has no more", await FailureAsync(app));
     }
 
+    [Theory]
+    [InlineData(false, "no persistence ids were given")]
+    [InlineData(true, "offset 7, but the known ids have written only 6")]
+    public async Task Signs_of_an_unlisted_id_fail_the_import_until_the_ids_are_confirmed(bool leavesGap, string reason)
+    {
+        var (sql, app) = (await FillAsync(), Start());
+        if (!leavesGap)
+            Execute("DELETE FROM journal WHERE ordering > 4");
+        var options = new ImportOptions
+        {
+            Journal = Database.Journal,
+            SnapshotStore = Database.SnapshotStore,
+            ReadJournal = Database.ReadJournal,
+            PersistenceIds = leavesGap ? ["a"] : [],
+            Tags = [],
+        };
+
+        Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidDataException>(() => HotStuffImport.RunAsync(app.System, options).Soon())).Message);
+
+        await ConfirmAsync().Soon();
+        await ImportAsync(app);
+        Assert.Equal(await RecoveriesAsync(sql), await RecoveriesAsync(app));
+
+        Task<ImportResult> ConfirmAsync() => HotStuffImport.RunAsync(app.System, new ImportOptions
+        {
+            Journal = Database.Journal,
+            SnapshotStore = Database.SnapshotStore,
+            ReadJournal = Database.ReadJournal,
+            PersistenceIds = [],
+            PersistenceIdsAreComplete = true,
+            Tags = [],
+        });
+    }
+
     [Fact]
     public async Task Named_tags_are_right_although_the_envelopes_split_them()
     {
