@@ -69,7 +69,8 @@ public sealed class UnprovenEpochTests
     /// <summary>Copies a genesis or epoch file, with the proxy's port in place of the replica's.</summary>
     private static string BehindProxy(string file, int port, TcpListener proxy)
     {
-        var copy = $"{file}.far";
+        // Another folder, because commands remember the epochs beside the genesis file.
+        var copy = Path.Combine(Directory.CreateDirectory($"{file}.far").FullName, Path.GetFileName(file));
         File.WriteAllText(copy, File.ReadAllText(file).Replace(
             $"\"clientPort\": {port}", $"\"clientPort\": {((IPEndPoint)proxy.LocalEndpoint).Port}", StringComparison.Ordinal));
         return copy;
