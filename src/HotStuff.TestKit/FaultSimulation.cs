@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.NodeSimulation;
 
 namespace HotStuff.TestKit;
@@ -12,18 +13,21 @@ namespace HotStuff.TestKit;
 /// </remarks>
 public interface IWorkload
 {
-    /// <summary>Sends some requests. Several clients call this again and again, concurrently. A refusal by the rules is ignored.</summary>
-    /// <param name="client">One of the clients.</param>
+    /// <summary>Sends some requests. Several clients call this again and again, concurrently. Refusals and denials are ignored.</summary>
+    /// <param name="client">One of the clients, of a random owner. <see cref="FaultSimulation.As"/> selects the owner.</param>
     /// <param name="random">Makes all random choices, so that the seed replays them.</param>
     Task RequestAsync(TypedClient client, Random random);
 
     /// <summary>Reads the state, and throws if the invariant does not hold. It is called during the faults, and once at the end.</summary>
+    /// <param name="client">A client of the first owner.</param>
     Task CheckAsync(TypedClient client);
 }
 
 /// <summary>The seeds and the cluster of a <see cref="FaultSimulation"/>.</summary>
 public sealed record FaultSimulationOptions
 {
+    private readonly int? _typedFormat;
+
     /// <summary>The first seed; 1 by default.</summary>
     public int FirstSeed { get; init; } = 1;
 
@@ -33,8 +37,23 @@ public sealed record FaultSimulationOptions
     /// <summary>The number of replicas; 4 by default.</summary>
     public int Replicas { get; init; } = 4;
 
-    /// <summary>The typed format with which the chain begins; the latest by default.</summary>
-    public int TypedFormat { get; init; } = ProtocolLimits.LatestTypedFormat;
+    /// <summary>The typed format with which the chain begins; by default that of <see cref="Chain"/>, or else the latest.</summary>
+    public int TypedFormat { get => _typedFormat ?? (Chain ?? ChainOptions.Default).Limits.TypedFormat; init => _typedFormat = value; }
+
+    /// <summary>
+    /// The chain, whose protocol and limits then hold in all epochs. Only the snapshot interval is shortened, so that a run reaches it.
+    /// Null lets each seed choose them, and change them during the run.
+    /// </summary>
+    public ChainOptions? Chain { get; init; }
+
+    /// <summary>
+    /// The names of the chain's <see cref="TestAuthorities"/>, for <see cref="FaultSimulation.As"/>. By default there are none, and clients
+    /// need no grant.
+    /// </summary>
+    public IReadOnlyList<string> Authorities { get; init; } = [];
+
+    /// <summary>Lets the simulation pass although no command succeeded, for a workload that tests only refusals or queries.</summary>
+    public bool AllowNoSuccess { get; init; }
 }
 
 /// <summary>
@@ -45,15 +64,21 @@ public static class FaultSimulation
 {
     private const int TraceLines = 40;
 
-    /// <summary>Runs the seeds on all cores.</summary>
+    /// <summary>Runs the seeds on all cores, and writes the <see cref="FaultSimulationReport"/> to the console.</summary>
     /// <param name="machine">Creates a state machine in its initial state.</param>
     /// <param name="workload">Creates the requests and the invariant for one seed.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="TestKitException">
     /// The invariant failed, the replicas' states differ, or the cluster did not recover. The message has the seed and the end of its
-    /// trace.
+    /// trace. Also thrown if no command succeeded in any seed.
     /// </exception>
-    public static void Run(Func<TypedStateMachine> machine, Func<IWorkload> workload, FaultSimulationOptions? options = null)
+    public static void Run(Func<TypedStateMachine> machine, Func<IWorkload> workload, FaultSimulationOptions? options = null) =>
+        Console.WriteLine(RunWithReport(machine, workload, options));
+
+    /// <summary>Runs the seeds like <see cref="Run"/>, and returns how many commands succeeded.</summary>
+    /// <inheritdoc cref="Run" path="/param|/exception"/>
+    public static FaultSimulationReport RunWithReport(
+        Func<TypedStateMachine> machine, Func<IWorkload> workload, FaultSimulationOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(machine);
         ArgumentNullException.ThrowIfNull(workload);
@@ -65,21 +90,62 @@ public static class FaultSimulation
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.TypedFormat, ProtocolLimits.LatestTypedFormat);
         // A state machine that cannot be replicated throws here, and not inside a replica.
         _ = machine();
-        var spec = new NodeSpec { Replicas = options.Replicas, Service = new UserService(machine, NewClients, options.TypedFormat) };
+        var chain = options.Chain ?? ChainOptions.Default;
+        chain = chain with { Limits = chain.Limits with { TypedFormat = options.TypedFormat } };
+        SimulatedChain.Check(chain, options.Replicas, options.Authorities);
+        var spec = new NodeSpec
+        {
+            Protocol = options.Chain?.Protocol,
+            Replicas = options.Replicas,
+            Service = new UserService(machine, NewClients, options.TypedFormat),
+            Adjust = plan => (options.Chain is null ? plan : plan.WithChain(WithSnapshotsOf(plan, chain))).WithOwners(options.Authorities),
+        };
         var seeds = new NodeSeeds(spec, options.FirstSeed, (long)options.FirstSeed + options.Seeds - 1) { StopsAtViolation = true };
         seeds.Run(CancellationToken.None);
-        if (seeds.Failed.FirstOrDefault() is not { Violation: { } violation } failed)
-            return;
-        throw new TestKitException(
-            $"Seed {failed.Seed} fails the check {violation}\n"
-            + $"Replay it with new {nameof(FaultSimulationOptions)} {{ FirstSeed = {failed.Seed}, Seeds = 1 }}. In virtual seconds:\n"
-            + string.Join('\n', failed.Trace.Take(1).Concat(failed.Trace.Skip(1).TakeLast(TraceLines))),
-            violation.Cause);
+        if (seeds.Failed.FirstOrDefault() is { Violation: { } violation } failed)
+            throw Failure(failed, violation);
+        var report = new FaultSimulationReport(seeds.Counts);
+        RequireSuccess(report, options);
+        return report;
 
         UserClients NewClients()
         {
             var clients = workload();
             return new UserClients(clients.RequestAsync, clients.CheckAsync);
         }
+    }
+
+    /// <summary>In an <see cref="IWorkload"/>, returns a client of the named owner. Use it only during the current call.</summary>
+    /// <param name="client">The client that the workload was called with.</param>
+    /// <param name="authority">One of <see cref="FaultSimulationOptions.Authorities"/>.</param>
+    /// <exception cref="ArgumentException">The options do not list the authority, or the client is not from a simulation.</exception>
+    public static TypedClient As(this TypedClient client, string authority)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var owners = OwnerClients.Find(client) ?? throw new ArgumentException(
+            "The client is not from a FaultSimulation. Call As on the InMemoryClient or the TestCluster.", nameof(client));
+        return owners.As(TestOwners.Known(authority, owners.Authorities, nameof(FaultSimulationOptions)));
+    }
+
+    private static ChainOptions WithSnapshotsOf(NodePlan plan, ChainOptions chain) =>
+        chain with { Limits = chain.Limits with { SnapshotBlocks = Math.Min(chain.Limits.SnapshotBlocks, plan.Limits.SnapshotBlocks) } };
+
+    private static TestKitException Failure(NodeRun failed, NodeViolation violation) => new(
+        $"Seed {failed.Seed} fails the check {violation}\n"
+        + $"Replay it with FirstSeed = {failed.Seed} and Seeds = 1 in the same {nameof(FaultSimulationOptions)}. In virtual seconds:\n"
+        + string.Join('\n', failed.Trace.Take(1).Concat(failed.Trace.Skip(1).TakeLast(TraceLines))),
+        violation.Cause);
+
+    private static void RequireSuccess(FaultSimulationReport report, FaultSimulationOptions options)
+    {
+        if (report.Succeeded > 0 || options.AllowNoSuccess)
+            return;
+        var problem = $"No command succeeded, so the simulation has not tested the rules. {report} "
+            + (options.Authorities.Count == 0 ? $"If the rules need a caller, set {nameof(FaultSimulationOptions)}.Authorities. " : "")
+            + $"If no command is meant to succeed, set {nameof(options.AllowNoSuccess)}.";
+        // A test of 0.4.0 that only reads must keep passing. It can have neither of these options.
+        if (report.Refused > 0 || options is not { Chain: null, Authorities: [] })
+            throw new TestKitException(problem);
+        Console.Error.WriteLine($"warning: {problem}");
     }
 }

@@ -70,10 +70,15 @@ public static class TestAuthorities
             statement => new Signature(SignatureAlgorithm.Ed25519.Sign(key, statement)));
     }
 
-    private static Key KeyOf(string authority, int replacements)
+    internal static byte[] SecretOf(string authority)
     {
         ArgumentNullException.ThrowIfNull(authority);
-        var secret = SHA256.HashData(Encoding.UTF8.GetBytes($"hotstuff/test-authority/{authority}"));
+        return SHA256.HashData(Encoding.UTF8.GetBytes($"hotstuff/test-authority/{authority}"));
+    }
+
+    private static Key KeyOf(string authority, int replacements)
+    {
+        var secret = SecretOf(authority);
         for (var i = 0; i < replacements; i++)
             secret = SHA256.HashData(secret);
         return Key.Import(SignatureAlgorithm.Ed25519, secret, KeyBlobFormat.RawPrivateKey);

@@ -76,18 +76,17 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly IHost?[] _hosts;
     private readonly Type[] _machines;
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-test-").FullName;
-    private OwnerList _owners = OwnerList.Empty;
+    private OwnerList _owners;
 
     private TestCluster(TestClusterOptions options, Type machine)
     {
         (_options, _ports) = (options, TestPorts.Reserve(options.Replicas));
         (_hosts, _machines) = (new IHost?[options.Replicas], [.. Enumerable.Repeat(machine, options.Replicas)]);
-        List<string> owners = [.. options.Limits.Authorities?.Keys ?? [], .. options.Authorities.Select(TestAuthorities.OwnerOf)];
-        var limits = options.Limits with
-        {
-            TypedFormat = options.TypedFormat,
-            Authorities = owners.Count == 0 ? null : new ClientAuthorities([.. owners, TestAuthorities.OwnerOf(OwnAuthority)]),
-        };
+        var limits = options.Limits.WithOwners(options.Authorities) with { TypedFormat = options.TypedFormat };
+        var owners = limits.Authorities;
+        if (owners is not null)
+            limits = limits with { Authorities = new ClientAuthorities([.. owners.Keys, TestAuthorities.OwnerOf(OwnAuthority)]) };
+        _owners = limits.Owners;
         (_genesis, var keys) = options.Chain is { } chain
             ? KeyGenerator.Create("test", options.Replicas, chain with { Limits = limits }, _ports.AddressOf)
             : KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
@@ -95,7 +94,7 @@ public sealed class TestCluster : IAsyncDisposable
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);
         _client = new ReconnectingClient(new ClientOptions { Genesis = _genesis });
-        _ticker = owners.Count == 0 ? _client : Connect(HostFiles, OwnAuthority, "host", ClientRights.None, scope: "", expiry: null);
+        _ticker = owners is null ? _client : Connect(HostFiles, OwnAuthority, "host", ClientRights.None, scope: "", expiry: null);
     }
 
     /// <summary>The genesis file, for additional clients.</summary>
@@ -154,14 +153,8 @@ public sealed class TestCluster : IAsyncDisposable
     /// <exception cref="ArgumentException"><see cref="TestClusterOptions.Authorities"/> does not list the authority.</exception>
     public async Task ReplaceAuthorityAsync(string authority)
     {
-        var id = TestAuthorities.OwnerOf(Known(authority));
-        var listed = _owners.Of(id);
-        var owner = listed ?? new ListedOwner(id, ListedOwner.IsName(authority) ? authority : $"owner-{id[..16]}", [id], []);
-        var changes = new OwnerChanges
-        {
-            Declared = listed is null ? [owner] : [],
-            Authorities = [(owner.Name, TestAuthorities.PublicKeyOf(authority, owner.Keys.Length))],
-        };
+        var owner = _owners.Of(TestAuthorities.OwnerOf(Known(authority)))!;
+        var changes = new OwnerChanges { Authorities = [(owner.Name, TestAuthorities.PublicKeyOf(authority, owner.Keys.Length))] };
         await BeginEpochAsync(
             $"the epoch with the new key of {authority}", current => NextEpoch.DraftWithObservers(current, null, owners: changes));
         // The state adopts the new keys with the epoch's first block.
@@ -256,9 +249,7 @@ public sealed class TestCluster : IAsyncDisposable
             Directory.Delete(_directory, recursive: true);
     }
 
-    private string Known(string authority) => _options.Authorities.Contains(authority, StringComparer.Ordinal)
-        ? authority
-        : throw new ArgumentException($"Add '{authority}' to {nameof(TestClusterOptions)}.Authorities.", nameof(authority));
+    private string Known(string authority) => TestOwners.Known(authority, _options.Authorities, nameof(TestClusterOptions));
 
     internal async Task BeginEpochAsync(string what, Func<EpochConfiguration, NextEpoch> draft)
     {

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.NodeSimulation;
 
 namespace HotStuff.TestKit;
@@ -19,22 +18,26 @@ public sealed class ActorCluster : IDisposable
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MaxAdvance = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxFastForward = TimeSpan.FromDays(36_525);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     private readonly ScriptedWorld _script;
     private readonly ScriptedReplica[] _replicas;
     private readonly SimulatedProcess _process;
-    private readonly bool _isTyped;
+    private readonly IReadOnlyList<string> _authorities;
     private readonly ScriptedClients _clients;
+    private readonly ActorClusterClient _anonymous;
+    private readonly Dictionary<(string Authority, GrantTerms Terms), ActorClusterClient> _callers = [];
     private readonly List<(Func<ProtocolEvent, bool> Wants, IActorRef Actor)> _subscribers = [];
     private readonly Queue<ProtocolEvent> _events = [];
 
     private ActorCluster(Func<IStateMachine> machine, bool isTyped, ActorClusterOptions options)
     {
-        (_script, _isTyped) = (new ScriptedWorld(machine, options), isTyped);
+        (_script, IsTyped, _authorities) = (new ScriptedWorld(machine, options), isTyped, options.Authorities);
         _replicas = [.. World.Nodes.Select(node => new ScriptedReplica(World, node, isTyped, _events.Enqueue))];
         _process = World.NewProcess("client");
         _clients = new ScriptedClients(World, _process);
+        _anonymous = new ActorClusterClient(this, credentials: null);
         Links = new ScriptedLinks(_script);
         Replicas = [.. Enumerable.Range(0, options.Replicas)];
     }
@@ -50,6 +53,8 @@ public sealed class ActorCluster : IDisposable
 
     /// <summary>The leader of <see cref="View"/>.</summary>
     public int Leader => Latest.Leader.Index;
+
+    internal bool IsTyped { get; }
 
     internal ScriptedLinks Links { get; }
 
@@ -68,10 +73,8 @@ public sealed class ActorCluster : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Replicas, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Replicas, 64);
         ArgumentNullException.ThrowIfNull(options.Chain);
-        if (options.Chain.Limits.Authorities is not null)
-            throw new ArgumentException("The clients of an ActorCluster have no grants. Test rights with a TestCluster.", nameof(options));
-        // An invalid chain or state machine throws here, and not inside a replica.
-        _ = KeyGenerator.Create("test", options.Replicas, options.Chain);
+        SimulatedChain.Check(options.Chain, options.Replicas, options.Authorities);
+        // An invalid state machine throws here, and not inside a replica.
         if (machine() is not { } sample || ReferenceEquals(sample, machine()))
             throw new ArgumentException("Each replica needs its own state machine: return a new one from each call.", nameof(machine));
 
@@ -92,28 +95,37 @@ public sealed class ActorCluster : IDisposable
         _script.Enter(() => _subscribers.Add((one => one is TEvent && (replica is null || one.Replica == replica), subscriber)));
     }
 
+    /// <summary>Returns a client with a grant. The cluster's own requests have none, so a chain with authorities denies them.</summary>
+    /// <param name="authority">One of <see cref="ActorClusterOptions.Authorities"/>.</param>
+    /// <param name="name">The client's name.</param>
+    /// <param name="rights">The client's rights; by default read and write.</param>
+    /// <param name="scope">The grant's scope.</param>
+    /// <param name="expiry">The end of the grant, by <see cref="Now"/>; by default never.</param>
+    /// <exception cref="ArgumentException">The options do not list the authority.</exception>
+    public ActorClusterClient As(
+        string authority,
+        string name = "client",
+        ClientRights rights = TestAuthorities.ReadAndWrite,
+        string scope = "",
+        DateTimeOffset? expiry = null)
+    {
+        var terms = new GrantTerms(name, rights, scope, expiry);
+        var caller = (TestOwners.Known(authority, _authorities, nameof(ActorClusterOptions)), terms);
+        if (!_callers.ContainsKey(caller))
+            _script.Enter(() => _callers[caller] = new ActorClusterClient(this, World.Operator.Grant(_process, authority, terms)));
+        return _callers[caller];
+    }
+
     /// <summary>Sends a command through a real client, which retries for 30 virtual seconds.</summary>
     /// <param name="command">The command.</param>
     /// <param name="gateway">The replica to send it to. Once that replica has failed, the client uses another.</param>
-    public ClusterRequest<CommandResult> Submit(ReadOnlyMemory<byte> command, int gateway = 0)
-    {
-        var copy = command.ToArray();
-        return Request(gateway, async client => await client.SubmitAsync(copy));
-    }
+    public ClusterRequest<CommandResult> Submit(ReadOnlyMemory<byte> command, int gateway = 0) => _anonymous.Submit(command, gateway);
 
     /// <inheritdoc cref="Submit"/>
-    public ClusterRequest<TAnswer> Send<TAnswer>(ICommand<TAnswer> command, int gateway = 0)
-    {
-        ArgumentNullException.ThrowIfNull(command);
-        return RequestTyped(gateway, client => client.SendAsync(command));
-    }
+    public ClusterRequest<TAnswer> Send<TAnswer>(ICommand<TAnswer> command, int gateway = 0) => _anonymous.Send(command, gateway: gateway);
 
     /// <summary>Sends a linearizable query to a typed state machine.</summary>
-    public ClusterRequest<TAnswer> Read<TAnswer>(IQuery<TAnswer> query)
-    {
-        ArgumentNullException.ThrowIfNull(query);
-        return RequestTyped(gateway: 0, client => client.ReadAsync(query));
-    }
+    public ClusterRequest<TAnswer> Read<TAnswer>(IQuery<TAnswer> query) => _anonymous.Read(query);
 
     /// <summary>Kills a replica's process. Its peers see their connections close.</summary>
     /// <param name="replica">The replica's index.</param>
@@ -194,6 +206,19 @@ public sealed class ActorCluster : IDisposable
     /// <summary>Runs the cluster for a virtual duration of at most one hour.</summary>
     public void Advance(TimeSpan duration) => Run(duration, () => false);
 
+    /// <summary>
+    /// Lets days or years pass at little cost. It waits for the requests in flight. Then all clocks jump from one timer of the rules to the
+    /// next, so that each runs at its time. After 1,000 jumps, or without a quorum, the clocks jump to the end, as after an outage.
+    /// </summary>
+    /// <param name="duration">At most 100 years. <see cref="Now"/> moves a little further, while the last timers run.</param>
+    public void FastForward(TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, MaxFastForward);
+        AdvanceUntil(() => _clients.InFlight == 0, description: "the requests in flight");
+        new ClockJumps(this).RunUntil(Now + duration);
+    }
+
     /// <summary>Runs the cluster up to the first moment at which a condition holds.</summary>
     /// <param name="condition">Is checked after each step of any replica.</param>
     /// <param name="timeout">The longest virtual time to wait; one minute by default.</param>
@@ -223,17 +248,23 @@ public sealed class ActorCluster : IDisposable
     internal NodeStatus?[] AskStatus(IEnumerable<int> replicas) =>
         Begin(() => Task.WhenAll(replicas.Select(replica => Find(replica).Node.StatusAsync(_process)))).WaitForResponse();
 
-    private ClusterRequest<T> Begin<T>(Func<Task<T>> work) => new(this, _script.Begin(_process, work));
+    internal ClusterRequest<T> Request<T>(ClientCredentials? caller, int gateway, Func<IHotStuffClient, Task<T>> send) =>
+        Begin(() => _clients.SendAsync(caller, Find(gateway, nameof(gateway)).Index, send));
 
-    private ClusterRequest<T> Request<T>(int gateway, Func<IHotStuffClient, Task<T>> send) =>
-        Begin(() => _clients.SendAsync(Find(gateway, nameof(gateway)).Index, send));
+    internal void Change(string what, Action change) => _script.Enter(() =>
+    {
+        change();
+        World.Note(what);
+    });
+
+    private ClusterRequest<T> Begin<T>(Func<Task<T>> work) => new(this, _script.Begin(_process, work));
 
     private void Launch(int version)
     {
         _script.Enter(() =>
         {
             Array.ForEach(_replicas, replica => replica.Node.Start());
-            if (version > 1)
+            if (version > World.Operator.Current.StateMachineVersion)
                 World.Operator.Activate(version, activated: () => { });
         });
         PollUntil("the replicas to start", statuses =>
@@ -241,20 +272,11 @@ public sealed class ActorCluster : IDisposable
             && _replicas.All(replica => replica.Status is { IsRemembering: false, IsIdle: true }));
     }
 
-    private ClusterRequest<T> RequestTyped<T>(int gateway, Func<TypedClient, Task<T>> send) => _isTyped
-        ? Request(gateway, client => send(new TypedClient(client)))
-        : throw new InvalidOperationException("The state machine is not a TypedStateMachine. Use Submit with the command's bytes.");
-
-    private void Change(string what, Action change) => _script.Enter(() =>
-    {
-        change();
-        World.Note(what);
-    });
-
     private bool Run(TimeSpan duration, Func<bool> condition, string parameter = "duration")
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero, parameter);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, MaxAdvance, parameter);
+        if (duration > MaxAdvance)
+            throw new ArgumentOutOfRangeException(parameter, duration, $"The limit is one hour. Use {nameof(FastForward)} to pass more.");
         return _script.Run(duration, () =>
         {
             // Between two steps, because a probe processes a message on the sender's thread.

@@ -97,6 +97,9 @@ internal sealed class ScriptedReplica
                 // A typed service also orders the ticks that run its timers, and some queries.
                 if (_isTyped && command.Span is [(byte)RequestKind.Tick or (byte)RequestKind.Query, ..])
                     continue;
+                // Each session begins by presenting its grant.
+                if (RightsCommand.KeyClaimedBy(command.Span) is not null)
+                    continue;
                 if (!_committed.Add((segment.Client, commands.Sequence)))
                     continue;
                 _publish(new CommandCommitted

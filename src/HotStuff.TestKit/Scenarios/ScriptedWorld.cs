@@ -22,7 +22,7 @@ internal sealed class ScriptedWorld
             Replicas = options.Replicas,
             Faults = [],
             NewWorkload = world => new NoClients(world, machine),
-            Adjust = plan => Calm(plan, options.Chain),
+            Adjust = plan => Calm(plan).WithChain(options.Chain).WithOwners(options.Authorities),
         };
         World = new NodeWorld(options.Seed, spec, isTraced: false);
         World.Operator.Found();
@@ -98,13 +98,9 @@ internal sealed class ScriptedWorld
     public TestKitException Failure(string message, Exception? cause = null) =>
         new($"{message}\nIn virtual seconds:\n{string.Join('\n', World.Trace.TakeLast(TraceLines))}", cause);
 
-    private static NodePlan Calm(NodePlan plan, ChainOptions chain) => plan with
+    private static NodePlan Calm(NodePlan plan) => plan with
     {
-        Leaders = chain.Leaders,
-        Signatures = chain.Signatures,
-        Limits = chain.Limits,
         HasArchives = false,
-        HasAuthorities = false,
         IsWatched = false,
         Latency = Latency,
         Bandwidth = 1_000_000_000,

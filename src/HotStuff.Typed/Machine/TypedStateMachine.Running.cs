@@ -22,6 +22,9 @@ public abstract partial class TypedStateMachine
 
     Height IChangeFeed.LastChanged => Journal.LastChanged(_store, Clock.Read(_store));
 
+    /// <summary>No timer is due before this time, in Unix milliseconds. Thread-safe.</summary>
+    internal long NextTimerDue => Volatile.Read(ref _nextTimer);
+
     private int VersionBegun => IsMigrating ? _clock.Version - 1 : _clock.Version;
 
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
@@ -123,7 +126,7 @@ public abstract partial class TypedStateMachine
 
     /// <summary>Whether a due timer or the start of a version may be waiting for a command to trigger it. Thread-safe.</summary>
     internal bool NeedsTick(DateTimeOffset now, int version) =>
-        !HasBegun(version) || Volatile.Read(ref _nextTimer) <= now.ToUnixTimeMilliseconds();
+        !HasBegun(version) || NextTimerDue <= now.ToUnixTimeMilliseconds();
 
     /// <summary>Whether a command has run since the version came into force. Thread-safe.</summary>
     internal bool HasBegun(int version) => _lastVersion >= version;

@@ -38,6 +38,9 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         world.Member?.KeepDisk();
         return next switch
         {
+            LifeEvent.Protocol or LifeEvent.Limits when world.Plan.KeepsTerms => RepeatTermsAsync(),
+            // New shares of a threshold key would need a key ceremony.
+            LifeEvent.KeyRotation or LifeEvent.Admission or LifeEvent.Replacement when !Current.Commitments.IsEmpty => RepeatTermsAsync(),
             LifeEvent.Protocol => ChangeProtocolAsync(),
             LifeEvent.Limits => ChangeLimitsAsync(),
             LifeEvent.KeyRotation => RenewKeysAsync(PickValidator()),
@@ -72,6 +75,8 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
 
         bool HasPruned(SimulatedNode node) => node.Process is null || node.Drive.Blocks.OldestHeight > needed;
     }
+
+    private Task RepeatTermsAsync() => Owners.ChangeAsync("the same terms", NextEpoch.Draft(Current));
 
     private Task ChangeProtocolAsync()
     {

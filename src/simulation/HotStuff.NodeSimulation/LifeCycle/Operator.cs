@@ -17,6 +17,7 @@ internal sealed class Operator
     private readonly SimulatedProcess _process;
     private readonly IReadOnlyList<ReplicaKeys> _founders;
     private readonly ClientKey? _authority;
+    private readonly Dictionary<string, ClientKey> _named;
     private readonly List<EpochConfiguration> _epochs;
     private Task _previous = Task.CompletedTask;
 
@@ -25,8 +26,9 @@ internal sealed class Operator
         _world = world;
         _process = process;
         var plan = world.Plan;
-        _authority = plan.HasAuthorities ? NewClientKey(process) : null;
-        var limits = plan.Limits with { Authorities = _authority is null ? null : new ClientAuthorities([$"{_authority}"]) };
+        _named = plan.NamedAuthorities.ToDictionary(owner => owner.Name, owner => KeyOf(owner.Secret), StringComparer.Ordinal);
+        _authority = plan.HasAuthorities && _named.Count == 0 ? NewClientKey(process) : null;
+        var limits = _authority is null ? plan.Limits : plan.Limits with { Authorities = new ClientAuthorities([$"{_authority}"]) };
         if (_authority is not null && plan.Tactics.HasFlag(Tactics.Takeover))
             limits = limits with { Owners = Takeover.OwnersOf(plan, $"{_authority}") };
         (Genesis, _founders) = KeyGenerator.Generate(
@@ -74,24 +76,18 @@ internal sealed class Operator
         _world.Count("restores to before an epoch");
     }
 
-    /// <summary>Null if the chain has no authorities.</summary>
+    /// <summary>Null if the chain has no authorities. Of named authorities, the first one signs.</summary>
     public ClientCredentials? Grant(
         SimulatedProcess client, ClientRights rights = ClientRights.Read | ClientRights.Write, string scope = "")
     {
-        if (_authority is null)
-            return null;
-        var key = NewClientKey(client);
+        if (_world.Plan.NamedAuthorities is [var first, ..])
+            return Grant(client, first.Name, new GrantTerms(Rights: rights, Scope: scope));
         // All clients have the same name, so that they share their idempotency keys.
-        return new ClientCredentials(key, ClientGrant.Create(
-            Genesis.ChainId,
-            _authority.PublicKey.Span,
-            key.PublicKey.Span,
-            "client",
-            rights,
-            scope,
-            VirtualClock.Start.AddYears(1),
-            statement => _authority.Sign(statement)));
+        var terms = new GrantTerms(Rights: rights, Scope: scope, Expiry: VirtualClock.Start.AddYears(1));
+        return _authority is null ? null : Grant(client, _authority, terms);
     }
+
+    public ClientCredentials Grant(SimulatedProcess client, string authority, GrantTerms terms) => Grant(client, _named[authority], terms);
 
     /// <summary>Activates a version that all replicas already have.</summary>
     public void Activate(int version, Action activated) => Enqueue($"version {version}", async () =>
@@ -131,7 +127,23 @@ internal sealed class Operator
 
     private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms, OwnerNames.None);
 
-    private static ClientKey NewClientKey(SimulatedProcess process) => new(Signatures.Ed25519Keys.Import(process.RandomBytes(32)));
+    private static ClientKey NewClientKey(SimulatedProcess process) => KeyOf(process.RandomBytes(32));
+
+    private static ClientKey KeyOf(byte[] secret) => new(Signatures.Ed25519Keys.Import(secret));
+
+    private ClientCredentials Grant(SimulatedProcess client, ClientKey authority, GrantTerms terms)
+    {
+        var key = NewClientKey(client);
+        return new ClientCredentials(key, ClientGrant.Create(
+            Genesis.ChainId,
+            authority.PublicKey.Span,
+            key.PublicKey.Span,
+            terms.Name,
+            terms.Rights,
+            terms.Scope,
+            terms.Expiry ?? DateTimeOffset.MaxValue,
+            statement => authority.Sign(statement)));
+    }
 
     /// <summary>Runs a change after all earlier ones.</summary>
     public void Enqueue(string what, Func<Task> change)
@@ -171,7 +183,7 @@ internal sealed class Operator
         if (_world.Member is { } member)
         {
             await member.Drafts.ActAloneAsync();
-            if (!Current.Limits.Owners.IsEmpty)
+            if (_authority is not null && !Current.Limits.Owners.IsEmpty)
                 await member.Takeover.AttemptAsync(next);
         }
 

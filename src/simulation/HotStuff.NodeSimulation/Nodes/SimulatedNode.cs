@@ -27,6 +27,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     /// <summary>Null unless the replica is up and has started.</summary>
     public ReplicaNode? Node { get; private set; }
 
+    /// <summary>The state machine of the last start, if it is a typed one.</summary>
+    public TypedStateMachine? TypedMachine { get; private set; }
+
     /// <summary>The latest version of the rules that the installed program has.</summary>
     public int Version { get; set; } = 1;
 
@@ -171,8 +174,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
                 environment, _ => { }, Settings, genesis, signer, stateMachine, loggers: [], misbehave, wrap: null, default);
             if (process.IsDead)
                 return;
-            Node = node;
-            if (stateMachine is TypedStateMachine typed)
+            (Node, TypedMachine) = (node, stateMachine as TypedStateMachine);
+            if (TypedMachine is { } typed)
                 world.Launch(process, () => TickAsync(process, node, typed));
             if (world.Plan.IsWatched && !IsByzantine)
                 world.Launch(process, new NodeWatcher(world, process, node).RunAsync);

@@ -34,13 +34,17 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
 
     public override void Start()
     {
-        if (_version == 1)
+        if (_version <= World.Operator.Current.StateMachineVersion)
             StartClients();
         else
             World.Operator.Activate(_version, StartClients);
     }
 
-    public override Task FinishAsync(SimulatedProcess judge) => _auditor.Process.Run(CheckAsync);
+    public override async Task FinishAsync(SimulatedProcess judge)
+    {
+        await _auditor.Process.Run(CheckAsync);
+        new CommandTally(World, service.NewMachine()).CountChain();
+    }
 
     private void StartClients()
     {
@@ -60,11 +64,15 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     {
         try
         {
-            await _clients.Request(client.Typed, new Random(client.Dice.Below(int.MaxValue)));
+            await _clients.Request(OwnerClients.Of(World, client).Pick(), new Random(client.Dice.Below(int.MaxValue)));
         }
         catch (RefusedException refusal) when (refusal.Kind is RefusalKind.Refused or RefusalKind.TooLate)
         {
             // Random requests are often refused.
+        }
+        catch (HotStuffClientException denial) when (denial.Reason == ClientFailure.Denied)
+        {
+            // A random owner often lacks the right.
         }
         catch (Exception exception) when (exception is not HotStuffClientException)
         {
@@ -76,9 +84,9 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     {
         try
         {
-            await _clients.Invariant(_auditor.Typed);
+            await _clients.Invariant(OwnerClients.Of(World, _auditor).First);
         }
-        catch (Exception exception) when (exception is not HotStuffClientException)
+        catch (Exception exception) when (exception is not HotStuffClientException { Reason: not ClientFailure.Denied })
         {
             World.Fail(Checks.Invariant, exception.Message, exception);
         }

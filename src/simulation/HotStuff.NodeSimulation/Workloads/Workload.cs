@@ -61,7 +61,7 @@ internal abstract class Workload(NodeWorld world)
             world.Await($"{client.Name} to be served", client.Process, () => UseAsync(client));
         }
 
-        if (world.Plan.HasAuthorities)
+        if (world.Plan is { HasAuthorities: true, NamedAuthorities: [] })
             new Tenant(world, this).Start();
         if (world.Plan.HasCrowd && world.Plan.Limits.ClientWindow >= CrowdCallers)
         {

@@ -6,6 +6,9 @@ namespace HotStuff.NodeSimulation;
 /// <summary>A fault of a run. It draws its details from <paramref name="Seed"/> when it begins.</summary>
 internal sealed record PlannedFault(string Kind, TimeSpan From, TimeSpan Duration, ulong Seed);
 
+/// <summary>An owner that a user's test has named, and the secret of its authority key.</summary>
+internal sealed record NamedAuthority(string Name, byte[] Secret);
+
 /// <summary>The chain, settings, network and faults that a seed chooses. Limits are small, so that a short run reaches them.</summary>
 internal sealed record NodePlan
 {
@@ -36,6 +39,12 @@ internal sealed record NodePlan
     public required bool HasArchives { get => field || (HasDisaster && Survivors.HasFlag(Survivors.Archive)); init; }
 
     public required bool HasAuthorities { get; init; }
+
+    /// <summary>The owners in a user's <see cref="Limits"/>. Without them, the operator creates the only authority.</summary>
+    public IReadOnlyList<NamedAuthority> NamedAuthorities { get; init; } = [];
+
+    /// <summary>Whether a user has chosen the protocol and the limits, so that no epoch may change them.</summary>
+    public bool KeepsTerms { get; init; }
 
     public required Durability Durability { get; init; }
 
@@ -164,7 +173,8 @@ internal sealed record NodePlan
         Consensus = Defaults.Consensus with { MaxConnections = 48 + (4 * Replicas) },
         Ops = Defaults.Ops with { Enabled = false },
         Bounds = Defaults.Bounds with { MempoolCommands = 2000 },
-        Gateway = Defaults.Gateway with { MaxConnections = 24, MaxPendingCommands = 400 },
+        // Each client process, including the auditor and the writer, may connect once for each owner.
+        Gateway = Defaults.Gateway with { MaxConnections = 24 + ((Clients + 2) * NamedAuthorities.Count), MaxPendingCommands = 400 },
         RecordsMetrics = false,
     };
 

@@ -1,0 +1,20 @@
+using HotStuff.Crypto;
+using HotStuff.NodeSimulation;
+
+namespace HotStuff.TestKit;
+
+/// <summary>Applies a test's <see cref="ChainOptions"/> to a simulation run.</summary>
+internal static class SimulatedChain
+{
+    /// <summary>Throws for an invalid chain, which would otherwise fail inside a replica.</summary>
+    public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities)
+    {
+        _ = KeyGenerator.Create("test", replicas, options with { Limits = options.Limits.WithOwners(authorities) });
+        if (options.Limits.Authorities is not null && authorities.Count == 0)
+            throw new ArgumentException("The test has no keys of the limits' authorities. Name them in Authorities.", nameof(options));
+    }
+
+    /// <summary>The protocol is missing, because the plan depends on it. Set <see cref="NodeSpec.Protocol"/>.</summary>
+    public static NodePlan WithChain(this NodePlan plan, ChainOptions chain) =>
+        plan with { Leaders = chain.Leaders, Signatures = chain.Signatures, Limits = chain.Limits, KeepsTerms = true };
+}
