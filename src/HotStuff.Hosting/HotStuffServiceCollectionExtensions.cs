@@ -82,6 +82,7 @@ public static class HotStuffServiceCollectionExtensions
             throw new InvalidOperationException("this host already has a replica; each replica in a process needs its own host");
 
         AddConfiguration(services);
+        SupervisedHost.AddIfAsked(services);
         services.Configure(configure ?? (_ => { }));
         services.TryAddTransient(stateMachine);
         services.AddSingleton(provider =>

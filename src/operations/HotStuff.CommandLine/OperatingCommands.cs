@@ -9,7 +9,7 @@ internal static class OperatingCommands
 {
     /// <summary>The commands that a build without HotStuff.Laboratory lacks.</summary>
     public static IReadOnlyList<string> Others { get; } =
-        ["demo", "up", "down", "bench", "load", "experiment", "simulate", "replay", "chaos"];
+        ["demo", "up", "down", "supervise", "bench", "load", "experiment", "simulate", "replay", "chaos"];
 
     public static IReadOnlyList<CommandEntry> Of(INodeExtension? extension = null) =>
     [

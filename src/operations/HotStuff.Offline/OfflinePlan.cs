@@ -6,6 +6,7 @@ namespace HotStuff.Offline;
 
 /// <summary>Work on files that needs a state machine. A command does it itself, or passes it to a service's program as a file.</summary>
 [JsonDerivedType(typeof(AuditPlan), "audit")]
+[JsonDerivedType(typeof(DescriptionPlan), "description")]
 [JsonDerivedType(typeof(DrillPlan), "drill")]
 [JsonDerivedType(typeof(ExportPlan), "export")]
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]

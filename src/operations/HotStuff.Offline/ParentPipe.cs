@@ -6,7 +6,10 @@ namespace HotStuff.Offline;
 internal static class ParentPipe
 {
     /// <summary>Cancels <paramref name="stop"/> when standard input ends.</summary>
-    public static void Watch(CancellationTokenSource stop)
+    public static void Watch(CancellationTokenSource stop) => Watch(stop.Cancel);
+
+    /// <summary>Calls <paramref name="stop"/> when standard input ends.</summary>
+    public static void Watch(Action stop)
     {
         // Needs its own thread, because even asynchronous reads of standard input block.
         new Thread(Drain) { IsBackground = true, Name = "parent pipe" }.Start();
@@ -15,7 +18,7 @@ internal static class ParentPipe
         {
             using var input = Console.OpenStandardInput();
             input.CopyTo(Stream.Null, bufferSize: 64);
-            stop.Cancel();
+            stop();
         }
     }
 }

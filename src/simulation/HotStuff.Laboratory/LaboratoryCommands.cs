@@ -8,6 +8,7 @@ internal static class LaboratoryCommands
         new("demo", CommandGroup.Try, "Runs a cluster, kills its leader and catches a liar", () => new DemoCommand()),
         new("up", CommandGroup.Try, "Starts a local cluster in the background", () => new UpCommand()),
         new("down", CommandGroup.Try, "Stops a local cluster", () => new DownCommand()),
+        new("supervise", CommandGroup.Try, "Runs one owner's program for up", () => new SuperviseCommand()),
         new("bench", CommandGroup.Test, "Measures throughput and latency", () => new BenchCommand()),
         new("load", CommandGroup.Test, "Runs a client process for bench", () => new LoadCommand()),
         new("experiment", CommandGroup.Test, "Runs a series of benchmarks and draws charts", () => new ExperimentCommand()),

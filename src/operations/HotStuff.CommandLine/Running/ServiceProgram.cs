@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>A service's own program, which runs its state machine on files in a process of its own, without starting its replica.</summary>
+/// <summary>A service's own program, in a process of its own. With a plan, it runs its state machine without starting its replica.</summary>
 internal sealed class ServiceProgram
 {
     private const int MaxLines = 1000;
@@ -27,12 +27,13 @@ internal sealed class ServiceProgram
         var (exitCode, lines) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
         if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
             return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
-        throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsAboutUnknownSetting)
+        throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsFromOlderVersion)
             ? $"{FullPath} cannot run offline: name the service's program, built with this version of HotStuff.Hosting"
             : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure()));
 
-        static bool IsAboutUnknownSetting(string line) => line.Contains("offline-file", StringComparison.OrdinalIgnoreCase)
-            || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase);
+        static bool IsFromOlderVersion(string line) => line.Contains("offline-file", StringComparison.OrdinalIgnoreCase)
+            || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase)
+            || line.Contains("discriminator id 'description'", StringComparison.Ordinal);
 
         string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}";
     }
@@ -41,10 +42,7 @@ internal sealed class ServiceProgram
     public async Task<(int ExitCode, string[] Lines)> RunAsync(
         string variable, string planFile, string genesisFile, CancellationToken cancellation)
     {
-        var start = FullPath.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
-            ? new ProcessStartInfo("dotnet", [FullPath])
-            : new ProcessStartInfo(FullPath);
-        (start.WorkingDirectory, start.RedirectStandardOutput, start.RedirectStandardError) = (Path.GetDirectoryName(planFile), true, true);
+        var start = StartInfo(Path.GetDirectoryName(planFile)!);
         start.Environment[variable] = planFile;
         // An application may resolve its client before it starts the host, and the client reads this file.
         start.Environment["HOTSTUFF__GENESIS_FILE"] = genesisFile;
@@ -52,8 +50,6 @@ internal sealed class ServiceProgram
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         start.Environment[ProgramChannel.Variable] = "1";
-        start.RedirectStandardInput = true;
-        start.StandardErrorEncoding = StandardStreams.Utf8;
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
         var (output, errors) = (ReadAsync(process.StandardOutput, cancellation), ReadAsync(process.StandardError, cancellation));
@@ -81,7 +77,18 @@ internal sealed class ServiceProgram
         return failure is null ? lines : [failure, .. lines];
     }
 
-    private Process Start(ProcessStartInfo start)
+    /// <summary>Describes a start in a folder, with pipes for the standard streams.</summary>
+    public ProcessStartInfo StartInfo(string folder)
+    {
+        var start = FullPath.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
+            ? new ProcessStartInfo("dotnet", [FullPath])
+            : new ProcessStartInfo(FullPath);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        (start.WorkingDirectory, start.StandardErrorEncoding) = (folder, StandardStreams.Utf8);
+        return start;
+    }
+
+    public Process Start(ProcessStartInfo start)
     {
         try
         {

@@ -14,9 +14,10 @@ internal sealed class DownCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var cluster = LastingCluster.Open(new ClusterDirectory(arguments.GetRequiredValue(_directory)));
-        var stopped = await cluster.StopAsync();
-        var all = cluster.Genesis.Validators.Length;
+        var directory = new ClusterDirectory(arguments.GetRequiredValue(_directory));
+        using var consortium = LocalConsortium.IsIn(directory) ? new LocalConsortium(directory) : null;
+        var stopped = await (consortium?.StopAsync() ?? LastingCluster.Open(directory).StopAsync());
+        var all = directory.LoadGenesis().Validators.Length;
         Console.Out.WriteLine(stopped == 0 ? $"none of {all} replicas was running" : $"{stopped} of {all} replicas stopped");
         return ExitCode.Ok;
     }

@@ -8,6 +8,7 @@ internal sealed class UpCommand : HostCommand
 {
     // Take a snapshot every 1,000 blocks. Proofs of values need a checkpoint, and a trial cluster rarely reaches the default of 10,000.
     private readonly ClusterOptions _cluster = new(ChainOptions.Default.Limits with { SnapshotBlocks = 1000 });
+    private readonly ConsortiumOptions _consortium;
     private readonly Option<string> _directory = CommonOptions.LocalDirectory();
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of the replicas, by default kv");
     private readonly Option<string?> _epoch = NewOption.OptionalText(
@@ -16,7 +17,8 @@ internal sealed class UpCommand : HostCommand
     public UpCommand()
         : base("up", "Starts a local cluster in the background, with its files in a directory. Run it again to restart stopped replicas.")
     {
-        Options.Add(_directory);
+        _consortium = new ConsortiumOptions(_cluster);
+        Add(_directory, _consortium.Program, _consortium.Owners);
         _cluster.AddTo(this);
         Options.Add(_machine);
         Options.Add(_cluster.Chain.Limits.Authorities);
@@ -24,14 +26,52 @@ internal sealed class UpCommand : HostCommand
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["hotstuff up --replicas 4 --dir ./local", "hotstuff status --dir ./local", "hotstuff down --dir ./local"];
+    [
+        "hotstuff up --replicas 4 --dir ./local",
+        "hotstuff up --program bin/Shop.dll --owners alpha,beta,gamma,delta",
+        "hotstuff status --dir ./local",
+        "hotstuff down --dir ./local",
+    ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var directory = new ClusterDirectory(arguments.GetRequiredValue(_directory));
+        return arguments.IsGiven(_consortium.Program) || LocalConsortium.IsIn(directory)
+            ? StartProgramAsync(directory, arguments, cancellationToken)
+            : StartBuiltInAsync(directory, arguments, cancellationToken);
+    }
+
+    private async Task<int> StartProgramAsync(ClusterDirectory directory, ParseResult arguments, CancellationToken cancellationToken)
+    {
+        if (Array.Find<Option>([_cluster.Replicas, _machine, _cluster.Chain.Limits.Authorities, _epoch], arguments.IsGiven) is { } other)
+            throw ProblemException.Usage($"{other.Name} is only for a built-in state machine, not for a chain with --program and --owners");
+        if (directory.HasCluster)
+            ReopenConsortium(directory, arguments);
+        else
+            await _consortium.FoundAsync(directory, arguments, cancellationToken);
+
+        using var consortium = new LocalConsortium(directory);
+        // Unlike this tool, the program may not be precompiled.
+        await consortium.StartAsync(TimeSpan.FromSeconds(45 * Math.Max(4, consortium.Owners.Count)), cancellationToken);
+        var width = consortium.Owners.Max(owner => owner.Folder.Name.Length);
+        foreach (var (owner, seat) in consortium.Owners.Zip(consortium.Genesis.Validators).Where(one => one.First.Failure is null))
+        {
+            var log = Path.Combine(arguments.GetRequiredValue(_directory), Path.GetRelativePath(directory.Root, owner.Folder.LogFile));
+            Console.Out.WriteLine($"{owner.Folder.Name.PadRight(width)} {(owner.IsNew ? "started" : "running")}, {owner.Summary}, "
+                + $"{seat.Replica} at {seat.Address.At(seat.Address.Ports.Client)}, log {log}");
+        }
+
+        var failures = consortium.Owners.Select(owner => owner.Failure).OfType<string>().ToList();
+        return failures.Count == 0 ? ExitCode.Ok : throw new ProblemException(string.Join("; ", failures));
+    }
+
+    private async Task<int> StartBuiltInAsync(ClusterDirectory directory, ParseResult arguments, CancellationToken cancellationToken)
+    {
+        if (arguments.IsGiven(_consortium.Owners))
+            throw ProblemException.Usage("--owners is only for --program");
         CommonOptions.MakeDirectory(_directory.Name, directory.Root);
         var cluster = directory.HasCluster
-            ? Reopen(directory, arguments)
+            ? new LastingCluster(directory, Reopen(directory, arguments, directory.ConfigFile))
             : LastingCluster.Create(directory, _cluster.Read(arguments) with { Machine = arguments.GetValue(_machine) });
         cluster.EpochFile = arguments.GetValue(_epoch);
         // The replicas share this machine's CPUs.
@@ -55,11 +95,26 @@ internal sealed class UpCommand : HostCommand
         return broken.Count == 0 ? ExitCode.Ok : throw new ProblemException(string.Join("; ", broken.Values));
     }
 
-    /// <summary>Rejects options that contradict the existing cluster rather than ignoring them.</summary>
-    private LastingCluster Reopen(ClusterDirectory directory, ParseResult arguments)
+    private void ReopenConsortium(ClusterDirectory directory, ParseResult arguments)
     {
-        var cluster = LastingCluster.Open(directory);
-        var (genesis, chain) = (cluster.Genesis, _cluster.Chain);
+        if (!LocalConsortium.IsIn(directory))
+            throw ProblemException.Usage($"the cluster in {directory.Root} was created without --program; choose another --dir");
+        var settings = Path.Combine(directory.Root, "*", ReplicaMachine.Node, ReplicaMachine.Settings);
+        var founders = Reopen(directory, arguments, settings).Founders.Select(founder => founder.Name).ToHashSet(StringComparer.Ordinal);
+        if (arguments.IsGiven(_consortium.Owners) && !founders.SetEquals(_consortium.ReadOwners(arguments)))
+        {
+            throw ProblemException.Usage(
+                $"--owners is '{arguments.GetValue(_consortium.Owners)}'; the chain in {directory.Root} has {string.Join(',', founders)}");
+        }
+
+        if (arguments.GetValue(_consortium.Program) is { } program)
+            LocalConsortium.SaveProgram(directory, new ServiceProgram(program));
+    }
+
+    /// <summary>Rejects options that contradict the existing cluster rather than ignoring them.</summary>
+    private Genesis Reopen(ClusterDirectory directory, ParseResult arguments, string settings)
+    {
+        var (genesis, chain) = (directory.LoadGenesis(), _cluster.Chain);
         Refuse(_cluster.Replicas, arguments.GetValue(_cluster.Replicas), genesis.Validators.Length);
         Refuse(chain.Signatures, arguments.GetRequiredValue(chain.Signatures), genesis.Signatures);
         Refuse(chain.Protocol, arguments.GetRequiredValue(chain.Protocol), genesis.Protocol);
@@ -74,12 +129,12 @@ internal sealed class UpCommand : HostCommand
         {
             if (arguments.IsGiven(option))
             {
-                var way = option == chain.Limits.Authorities ? "epoch draft can" : $"edit {directory.ConfigFile} and restart the replicas";
+                var way = option == chain.Limits.Authorities ? "epoch draft can" : $"edit {settings} and restart the replicas";
                 throw ProblemException.Usage($"{option.Name} cannot change a cluster that exists; {way}");
             }
         }
 
-        return cluster;
+        return genesis;
 
         void Refuse<T>(Option<T> option, T given, T existing)
         {

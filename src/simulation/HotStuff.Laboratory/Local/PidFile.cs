@@ -45,13 +45,14 @@ internal static class PidFile
         return null;
     }
 
-    // Setting the clock shifts start times on Linux. The key file in the command line then identifies the replica.
+    // Setting the clock shifts start times on Linux. The key file or pid file in the command line then identifies the process.
     private static bool IsSame(Process process, DateTimeOffset started, string path) =>
         (process.StartTime.ToUniversalTime() - started.UtcDateTime).Duration() < Tolerance
-        || IsReplica(process, Path.ChangeExtension(Path.GetFullPath(path), "key"));
+        || HasArgument(process, Path.ChangeExtension(Path.GetFullPath(path), "key"))
+        || (HasArgument(process, "supervise") && HasArgument(process, path));
 
-    private static bool IsReplica(Process process, string keyFile) =>
-        ReadProc(process.Id, "cmdline")?.Split('\0').Contains(keyFile, StringComparer.Ordinal) == true;
+    private static bool HasArgument(Process process, string argument) =>
+        ReadProc(process.Id, "cmdline")?.Split('\0').Contains(argument, StringComparer.Ordinal) == true;
 
     // A zombie keeps its pid. The state follows the parenthesized name, which may itself contain parentheses (proc_pid_stat(5)).
     private static bool IsDead(int id) => ReadProc(id, "stat")?.Split(')')[^1] is [' ', 'Z' or 'X', ..];

@@ -8,14 +8,16 @@ namespace HotStuff.Laboratory;
 /// <summary>Probes local ports, to report a busy one clearly before anything starts.</summary>
 internal static class PortProbe
 {
-    public static void RequireFree(ReplicaPorts ports, string replica)
+    private const string Management = "management";
+
+    public static void RequireFree(ReplicaPorts ports, string replica, string firstUse = Management)
     {
-        if (Problem(ports, replica, "127.0.0.1") is { } problem)
+        if (Problem(ports, replica, "127.0.0.1", firstUse) is { } problem)
             throw ProblemException.Usage($"{problem}, or move all ports with --base-port");
     }
 
     /// <summary>Names the first busy port; null if all are free.</summary>
-    public static string? Problem(ReplicaPorts ports, string replica, string host) => Uses(ports)
+    public static string? Problem(ReplicaPorts ports, string replica, string host, string firstUse = Management) => Uses(ports, firstUse)
         .Where(one => !IsFree(one.Port, host))
         .Select(one => $"port {one.Port} ({one.Use} of {replica}) is in use; stop what uses it")
         .FirstOrDefault();
@@ -43,9 +45,9 @@ internal static class PortProbe
         }
     }
 
-    private static IEnumerable<(string Use, int Port)> Uses(ReplicaPorts ports) =>
+    private static IEnumerable<(string Use, int Port)> Uses(ReplicaPorts ports, string firstUse) =>
     [
-        ("management", ports.Ops), ("consensus", ports.Consensus), ("clients", ports.Client), ("HTTP", ports.Http),
+        (firstUse, ports.Ops), ("consensus", ports.Consensus), ("clients", ports.Client), ("HTTP", ports.Http),
         ("operator commands", ports.Command),
     ];
 }

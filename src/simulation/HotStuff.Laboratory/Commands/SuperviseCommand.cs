@@ -1,0 +1,93 @@
+using System.CommandLine;
+using HotStuff.Cluster;
+using HotStuff.Hosting;
+using HotStuff.Offline;
+
+namespace HotStuff.Laboratory;
+
+/// <summary>
+/// <c>hotstuff supervise</c>: the hidden command that keeps an owner's program apart from the terminal of <c>up</c>, and writes its output
+/// to a log. Each of the two processes exits when the other does.
+/// </summary>
+internal sealed class SuperviseCommand : HostCommand
+{
+    public static readonly TimeSpan StopBound = TimeSpan.FromSeconds(15);
+
+    private const int MaxReasonLength = 500;
+
+    private static readonly TimeSpan OutputBound = TimeSpan.FromSeconds(5);
+    private static readonly LogFileSettings Rotation = new(MaxBytes: 64 * 1024 * 1024, MaxFiles: 2);
+
+    private readonly Argument<string> _program = new("PROGRAM") { Description = "The program's .dll or executable" };
+    private readonly Argument<string> _pidFile = new("FILE") { Description = "The file in the owner's folder that names this process" };
+
+    public SuperviseCommand()
+        : base("supervise", "Runs one owner's program for up.")
+    {
+        Hidden = true;
+        Arguments.Add(_program);
+        Arguments.Add(_pidFile);
+    }
+
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        ProcessSignals.LeaveTerminal();
+        var folder = new OwnerFolder(Path.GetDirectoryName(Path.GetFullPath(arguments.GetRequiredValue(_pidFile)))!);
+        var program = new ServiceProgram(arguments.GetRequiredValue(_program));
+        await using var log = new LogFile(folder.LogFile, Rotation);
+        var start = program.StartInfo(folder.Node);
+        start.Environment[SupervisedHost.Variable] = "1";
+        using var process = program.Start(start);
+        string? cause = null, last = null;
+        var output = Task.WhenAll(CopyAsync(process.StandardOutput), CopyAsync(process.StandardError));
+        try
+        {
+            await process.WaitForExitAsync(cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            process.StandardInput.Close();
+            await ProcessSignals.WaitOrKillAsync(process, StopBound);
+        }
+
+        // A child of the program may keep the pipes open.
+        await Task.WhenAny(output, Task.Delay(OutputBound, CancellationToken.None));
+        File.Delete(folder.StartedFile);
+        var reason = string.Concat((cause ?? last ?? "no output").Trim().Take(MaxReasonLength));
+        return cancellationToken.IsCancellationRequested
+            ? ExitCode.Ok
+            : throw new ProblemException($"the program exited with code {process.ExitCode}: {reason}");
+
+        async Task CopyAsync(StreamReader reader)
+        {
+            while (await reader.ReadLineAsync(CancellationToken.None) is { } line)
+            {
+                cause ??= IsCause(line) ? line : null;
+                last = string.IsNullOrWhiteSpace(line) ? last : line;
+                Record(line, folder, log, process.Id);
+            }
+        }
+    }
+
+    private static bool IsCause(string line) =>
+        line.Contains("cannot start: ", StringComparison.Ordinal) || line.StartsWith("Unhandled exception", StringComparison.Ordinal);
+
+    private static void Record(string line, OwnerFolder folder, LogFile log, int processId)
+    {
+        try
+        {
+            if (ProgramChannel.After(SupervisedHost.Started, line) is not { } addresses)
+            {
+                log.WriteLine(line);
+                return;
+            }
+
+            File.WriteAllText($"{folder.StartedFile}.new", $"{addresses}{(addresses.Length > 0 ? ", " : "")}pid {processId}");
+            File.Move($"{folder.StartedFile}.new", folder.StartedFile, overwrite: true);
+        }
+        catch (Exception problem) when (FileErrors.Is(problem))
+        {
+            // Keep reading when the disk is full, because a full pipe would block the program.
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Offline;
+using HotStuff.Storage;
+
+namespace HotStuff.Laboratory;
+
+/// <summary>Takes the steps of <c>member create</c>, <c>assemble</c>, <c>check</c> and <c>provision</c> for all owners.</summary>
+/// <param name="program">The program that each owner runs.</param>
+/// <param name="spec">The chain's terms and the nodes' settings.</param>
+/// <param name="withQuotas">Adds the default quotas to limits that have the authorities and the state machine.</param>
+internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Func<ProtocolLimits, ProtocolLimits> withQuotas)
+{
+    /// <summary>Keeps the default consensus ports below the web ports.</summary>
+    public const int MaxOwners = 40;
+
+    private const string Chain = "local";
+    private const string AppSettings = "appsettings.json";
+    private const int DefaultWebPort = 5100;
+
+    private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
+
+    // These sections name files and ports, which differ between the owners.
+    private static readonly string[] OwnSections = ["HotStuff", "HotStuffClient", "Urls", "Kestrel"];
+
+    /// <summary>Creates a folder for each owner, and the genesis file.</summary>
+    public async Task FoundAsync(ClusterDirectory directory, IEnumerable<string> owners, CancellationToken cancellationToken)
+    {
+        string[] names = [.. owners.Order(StringComparer.Ordinal)];
+        foreach (var (i, name) in names.Index())
+        {
+            if (Path.Exists(Path.Combine(directory.Root, name)))
+                throw ProblemException.Usage($"{Path.Combine(directory.Root, name)} exists and was not changed; choose another --dir");
+            PortProbe.RequireFree(spec.Ports.Of(i) with { Ops = WebPort(i) }, name, firstUse: "web API");
+        }
+
+        using var scratch = ScratchDirectory.In(directory.Root);
+        var machine = await DescribeAsync(scratch.PathOf("trial.json"), cancellationToken);
+        OwnerFolder[] folders = [.. names.Select(name => new OwnerFolder(PrivateFiles.CreateDirectory(scratch.PathOf(name))))];
+        MemberKey[] keys = [.. folders.Select(CreateMember)];
+        var genesisFile = scratch.PathOf("genesis.json");
+        ConfigurationFile.Replace(genesisFile, Assemble(directory.GenesisFile, [.. keys.Select(key => key.Member)], machine).ToBytes());
+        var genesis = Genesis.Load(genesisFile);
+        foreach (var (folder, key, seat) in folders.Zip(keys, genesis.Validators))
+        {
+            Provision(folder, key, genesis, seat);
+            AddSettings(folder, WebPort(seat.Replica.Index));
+        }
+
+        foreach (var folder in folders)
+            Directory.Move(folder.Root, Path.Combine(directory.Root, folder.Name));
+        LocalConsortium.SaveProgram(directory, program);
+        // Last, so that it marks a complete directory.
+        File.Move(genesisFile, directory.GenesisFile);
+    }
+
+    // Owners have no management cluster, so its ports are free.
+    private int WebPort(int replica) => (spec.BasePort ?? DefaultWebPort) + replica;
+
+    private async Task<MachineDescription> DescribeAsync(string genesisFile, CancellationToken cancellationToken)
+    {
+        // A program may resolve its client before it starts its host, which takes some genesis file.
+        KeyGenerator.Create(Chain, replicas: 1, address: spec.Ports.Local).Genesis.Save(genesisFile);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(DescriptionBound);
+        try
+        {
+            return DescriptionPlan.Read(await program.RunAsync(new DescriptionPlan(genesisFile), timeout.Token));
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ProblemException(
+                $"{program.FullPath} has started no host with AddTypedReplica or AddHotStuffReplica "
+                + $"after {DescriptionBound.TotalSeconds:0} s");
+        }
+    }
+
+    private MemberKey CreateMember(OwnerFolder folder, int replica)
+    {
+        using var authority = ClientKey.Create(folder.PathOf(MemberCreateCommand.AuthorityFile));
+        var key = MemberKey.Create(folder.Name, spec.Signatures, spec.Ports.Local(replica), authority, token: null);
+        key.Save(folder.PathOf(MemberKey.FileName));
+        ConfigurationFile.Replace(folder.PathOf($"{folder.Name}.member.json"), GenesisFile.ToBytes(key.Member.Encode()));
+        return key;
+    }
+
+    private ChainOffer Assemble(string source, Member[] members, MachineDescription machine)
+    {
+        var limits = spec.Limits with
+        {
+            Authorities = new ClientAuthorities(members.Select(member => member.Authority!)),
+            StateMachine = machine.Name,
+        };
+        return ChainOffer.Assemble(source, members, Chain, spec.Protocol, spec.Leaders, withQuotas(limits));
+    }
+
+    private void Provision(OwnerFolder folder, MemberKey key, Genesis genesis, Validator seat)
+    {
+        var keyFile = new ClusterDirectory(folder.Root).KeyFile(seat.Replica);
+        key.SaveReplicaKey(keyFile, genesis.Terms, seat);
+        var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, genesis.Signatures, Pkcs11Hsm.Shared);
+        var machine = new ReplicaMachine(genesis, seat, signerPort: null, namesAreIPv6: false)
+        {
+            IsIndependent = true,
+            Limits = genesis.Limits,
+            Program = program.FullPath,
+        };
+        genesis.Save(new ClusterDirectory(PrivateFiles.CreateDirectory(folder.PathOf(Deployment.Operator))).GenesisFile);
+        using var authority = ClientKey.Load(folder.PathOf(MemberCreateCommand.AuthorityFile));
+        new Deployment(genesis, [(machine, keys)], Days: 365, IsKubernetes: false).Write(folder.Root, authority);
+        // The rest of the machine's folder is for systemd.
+        Directory.Move(Path.Combine(folder.Root, machine.Name, ReplicaMachine.Node), folder.Node);
+        Directory.Delete(folder.PathOf(machine.Name), recursive: true);
+    }
+
+    private void AddSettings(OwnerFolder folder, int webPort)
+    {
+        File.AppendAllText(Path.Combine(folder.Node, ReplicaMachine.Settings), $"\n{spec.NodeConfiguration()}");
+        var file = Path.Combine(folder.Node, AppSettings);
+        var settings = ReadSettings(file);
+        foreach (var (section, value) in ReadSettings(Path.Combine(Path.GetDirectoryName(program.FullPath)!, AppSettings)))
+        {
+            if (!OwnSections.Contains(section.Split(':')[0], StringComparer.OrdinalIgnoreCase))
+                settings[section] = value?.DeepClone();
+        }
+
+        settings["Urls"] = $"http://127.0.0.1:{webPort}";
+        ConfigurationFile.Replace(file, GenesisFile.ToBytes(settings));
+    }
+
+    private static JsonObject ReadSettings(string file)
+    {
+        var syntax = new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+        try
+        {
+            var text = File.Exists(file) ? File.ReadAllText(file) : "{}";
+            return JsonNode.Parse(text, new JsonNodeOptions { PropertyNameCaseInsensitive = true }, syntax) as JsonObject ?? [];
+        }
+        catch (JsonException problem)
+        {
+            throw ProblemException.Usage($"{file}: {problem.Message}");
+        }
+    }
+}
