@@ -26,8 +26,11 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
 
     public int TypedFormat { get; set; } = ProtocolLimits.LatestTypedFormat;
 
-    /// <summary>The owners that have replaced their keys.</summary>
+    /// <summary>The owners that have a name, or have replaced their keys.</summary>
     public OwnerList Owners { get; private set; } = OwnerList.Empty;
+
+    /// <summary>An owner is a member from its first client on.</summary>
+    private EpochOwners EpochOwners => _access?.Owners ?? EpochOwners.None;
 
     private bool SeparatesAuthorities => (limits with { TypedFormat = TypedFormat }).Format.SeparatesAuthorities;
 
@@ -42,8 +45,15 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
             return new ClientTable(limits);
         Accept(grant.AuthorityKey);
         var table = new ClientTable(limits with { Authorities = null }, _access);
-        table.Admit(client, grant);
+        table.Admit(client, grant.BoundTo(EpochOwners));
         return table;
+    }
+
+    /// <summary>Lists an owner, unless it is listed already, or no real chain would allow the name.</summary>
+    public void NameOwner(string id, string name)
+    {
+        if (ListedOwner.IsName(name) && Owners.Of(id) is null)
+            Owners = Owners.With(new ListedOwner(id, name, [id], []));
     }
 
     /// <summary>Gives an owner the key that a function derives from the number of its keys so far.</summary>
@@ -67,6 +77,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
             Height = new Height(Height),
             Time = _time,
             Version = Version,
+            EpochOwners = _access?.Owners,
             StorageQuota = limits.StorageQuota,
             ResponseQuota = limits.ResponseQuota,
             TypedFormat = TypedFormat,
@@ -76,9 +87,11 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
     public string? Query(ClientGrant? grant, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
+        grant = grant?.BoundTo(EpochOwners);
         if (grant is not null && _access!.WhyNotQuery(grant, Now, machine, query) is { } denial)
             return denial;
-        machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = SeparatesAuthorities }, query, result);
+        var context = new QueryContext { Grant = grant, EpochOwners = _access?.Owners, SeparatesAuthorities = SeparatesAuthorities };
+        machine.Query(context, query, result);
         return null;
     }
 
@@ -89,5 +102,6 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         var authorities = new ClientAuthorities(keys.Where(key => Owners.Of(key) is not { } owner || owner.Authority == key));
         _access ??= new ClientAccess(default, (_, _, _) => false) { Authorities = authorities };
         _access.Authorities = authorities;
+        _access.Owners = new EpochOwners(authorities, Owners);
     }
 }

@@ -108,7 +108,7 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     {
         ArgumentNullException.ThrowIfNull(grant);
         lock (_chain.Lock)
-            return new InMemoryClient(_chain, grant.BoundTo(_chain.Owners));
+            return new InMemoryClient(_chain, grant);
     }
 
     /// <inheritdoc/>

@@ -54,6 +54,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>Whether every binary that can follow the chain knows <see cref="ProtocolLimits.HistoryQuota"/>.</summary>
     public bool MayHaveHistoryQuota => typedFormat >= 4;
 
+    /// <summary>Whether every binary that can follow the chain knows a version of the rules in the genesis file.</summary>
+    public bool MayBeginAtLaterVersion => typedFormat >= 4;
+
     /// <summary>The snapshot interval counts the work of typed commands as well as their bytes.</summary>
     public bool WeighsCommands => typedFormat >= 2;
 

@@ -153,6 +153,13 @@ public sealed record ProtocolLimits
             ["maxResultBytes"] = (1024 * 1024, 1024 * 1024 * 1024),
         };
 
+    /// <summary>Lists owners of a new chain, and adds their keys to the <see cref="Authorities"/>.</summary>
+    internal ProtocolLimits WithOwners(IReadOnlyCollection<ListedOwner> owners) => owners.Count == 0 ? this : this with
+    {
+        Authorities = new ClientAuthorities([.. Authorities?.Keys ?? [], .. owners.Select(owner => owner.Authority).OfType<string>()]),
+        Owners = new OwnerList(Owners.All.Union(owners)),
+    };
+
     /// <summary>Describes the first invalid limit; null if none.</summary>
     public string? Problem()
     {

@@ -27,7 +27,7 @@ public readonly record struct CommandContext
     /// <summary>The client's rights on chains with authorities; otherwise null.</summary>
     public ClientGrant? Grant { get; init; }
 
-    /// <summary>The active version of the state machine's rules, initially 1 (<see cref="IStateMachine.LatestVersion"/>).</summary>
+    /// <summary>The active version of the state machine's rules, at least 1 (<see cref="IStateMachine.LatestVersion"/>).</summary>
     public int Version
     {
         get => _raised + 1;
@@ -41,6 +41,11 @@ public readonly record struct CommandContext
     /// section "Block time" has the exact bounds.
     /// </remarks>
     public DateTimeOffset? Time { get; init; }
+
+    /// <summary>The owners that have an authority in the current epoch, sorted by name; empty on chains without authorities.</summary>
+    public IReadOnlyList<ChainOwner> Owners => (EpochOwners ?? EpochOwners.None).Current;
+
+    internal EpochOwners? EpochOwners { get; init; }
 
     /// <summary>The epoch's <see cref="ProtocolLimits.TypedFormat"/>.</summary>
     internal int TypedFormat { get; init; }

@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.StateMachine;
 
 /// <summary>Metadata of a query that a replica answers without consensus.</summary>
@@ -6,6 +8,14 @@ public readonly record struct QueryContext
     /// <summary>The client's rights on chains with authorities; otherwise null.</summary>
     public ClientGrant? Grant { get; init; }
 
-    /// <inheritdoc cref="Consensus.ChainFormat.SeparatesAuthorities"/>
+    /// <inheritdoc cref="CommandContext.Owners"/>
+    public IReadOnlyList<ChainOwner> Owners => (EpochOwners ?? EpochOwners.None).Current;
+
+    internal EpochOwners? EpochOwners { get; init; }
+
+    /// <summary>The version of the rules in the genesis file; 0 without one.</summary>
+    internal int FirstVersion { get; init; }
+
+    /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
     internal bool SeparatesAuthorities { get; init; }
 }

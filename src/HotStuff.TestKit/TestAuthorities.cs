@@ -24,7 +24,10 @@ public static class TestAuthorities
     {
         ArgumentNullException.ThrowIfNull(chain);
         lock (chain.Chain.Lock)
+        {
+            chain.Chain.NameOwner(OwnerOf(authority), authority);
             chain.Chain.ReplaceAuthority(OwnerOf(authority), replacements => PublicKeyOf(authority, replacements));
+        }
     }
 
     /// <summary>Returns another client of the same chain, with a grant of the named authority.</summary>
@@ -44,6 +47,8 @@ public static class TestAuthorities
     {
         ArgumentNullException.ThrowIfNull(chain);
         var client = SHA256.HashData(Encoding.UTF8.GetBytes($"{authority}\n{name}"));
+        lock (chain.Chain.Lock)
+            chain.Chain.NameOwner(OwnerOf(authority), authority);
         return chain.As(Grant(default, authority, client, name, rights, scope, expiry, chain.Chain.Owners));
     }
 

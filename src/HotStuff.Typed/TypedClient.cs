@@ -140,6 +140,18 @@ public sealed class TypedClient
         }
     }
 
+    /// <summary>Reads the current members as the rules see them: the owners that have an authority, sorted by name.</summary>
+    /// <remarks>The read is linearizable, and needs the read right. The list is empty on chains without authorities.</remarks>
+    public async Task<IReadOnlyList<ChainOwner>> GetOwnersAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        if (await _client.TryQueryLatestAsync(OwnersQuery.Request, cancellationToken) is { } latest)
+            return OwnersQuery.Read(latest.Result.Span);
+        // A query sees this client's commands. Without one, a faulty replica and a slow one could agree on the owners of an old epoch.
+        await TickAsync(cancellationToken);
+        return OwnersQuery.Read((await _client.QueryAsync(OwnersQuery.Request, cancellationToken)).Result.Span);
+    }
+
     /// <summary>
     /// Subscribes to the change feed: all changes after a number, in order and without gaps, until canceled. Each change is confirmed by
     /// f+1 replicas. The subscription survives replica outages.

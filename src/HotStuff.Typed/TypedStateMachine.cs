@@ -33,6 +33,7 @@ public abstract partial class TypedStateMachine
     // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
     private CommandContext _context;
+    private EpochOwners _owners = EpochOwners.None;
     private int _ids;
     private bool _hasReadNow;
     private bool _isOrdered;
@@ -122,6 +123,12 @@ public abstract partial class TypedStateMachine
     /// </remarks>
     protected ClientGrant? Caller { get; private set; }
 
+    /// <summary>The current members: the owners that have an authority in this epoch, sorted by name.</summary>
+    /// <remarks>
+    /// Timers, migrations and <see cref="Begin"/> see them too. The list is empty on chains without authorities.
+    /// </remarks>
+    protected IReadOnlyList<ChainOwner> Owners => _owners.Current;
+
     /// <summary>
     /// The limit of the responses that are stored for retries, from typed format 2: 1 GiB by default. It is part of the rules, so the value
     /// for a version that has been active must never change. For commands with a request id, a chain's
@@ -186,6 +193,13 @@ public abstract partial class TypedStateMachine
         ArgumentNullException.ThrowIfNull(message);
         if (condition)
             throw new Refusal(code.ToString()) { Detail = message[..Math.Min(message.Length, MaxDetailLength)] };
+    }
+
+    /// <summary>Finds one of the <see cref="Owners"/> by its exact name or id; null if it is not a member, or has left.</summary>
+    protected ChainOwner? FindOwner(string nameOrId)
+    {
+        ArgumentNullException.ThrowIfNull(nameOrId);
+        return _owners.Find(nameOrId);
     }
 
     /// <summary>Generates an id that is the same on all replicas. A leader can predict it, so do not use it as a secret.</summary>

@@ -1,7 +1,9 @@
 namespace HotStuff.Consensus;
 
 /// <summary>Names replicas, keys and clients for people. Every owner's name is safe to print.</summary>
-/// <remarks>Never use it in execution: the founders come from a part of the genesis file on which replicas need not agree.</remarks>
+/// <remarks>
+/// Execution uses <see cref="EpochOwners"/> instead: the founders come from a part of the genesis file on which replicas need not agree.
+/// </remarks>
 /// <param name="listed">The latest known list. It also names the replicas and keys of earlier epochs.</param>
 /// <param name="founders">The fallback for owners that the list lacks.</param>
 internal sealed class OwnerNames(OwnerList listed, params IEnumerable<ListedOwner> founders)

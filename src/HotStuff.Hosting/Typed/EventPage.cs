@@ -71,6 +71,7 @@ internal sealed class EventPage
             json.WriteStartObject("caller");
             json.WriteString("authority", caller.Authority);
             json.WriteString("name", caller.Name);
+            json.WriteString("ownerName", caller.OwnerName);
             json.WriteEndObject();
         }
 

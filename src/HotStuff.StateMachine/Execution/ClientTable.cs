@@ -202,10 +202,10 @@ public sealed class ClientTable
         if (Access is null || _limits.Authorities is not { } authorities)
             return;
         Access.Authorities = authorities;
-        Access.Owners = _limits.Owners;
+        Access.Owners = new EpochOwners(authorities, _limits.Owners);
         // A replica that restores a snapshot binds these grants with this epoch's list too.
         foreach (var session in _byActivity)
-            session.Grant = session.Grant?.BoundTo(_limits.Owners);
+            session.Grant = session.Grant?.BoundTo(Access.Owners);
         Access.IsSeparated = _limits.Format.SeparatesAuthorities;
         if (!Access.IsSeparated)
             return;
@@ -571,7 +571,7 @@ public sealed class ClientTable
     {
         var encoded = reader.Take(reader.UInt16());
         if (!encoded.IsEmpty)
-            session.Grant = ClientGrant.TryDecode(encoded.ToArray())?.BoundTo(_limits.Owners);
+            session.Grant = ClientGrant.TryDecode(encoded.ToArray())?.BoundTo(Access!.Owners);
         return !reader.Failed && (encoded.IsEmpty || session.Grant is not null);
     }
 

@@ -68,6 +68,9 @@ public sealed partial class ReplicatedState
     /// <summary>The limits of the last block's epoch.</summary>
     internal ProtocolLimits Limits => _limits;
 
+    /// <summary>The owners of the last block's epoch; null without authorities.</summary>
+    internal EpochOwners? Owners => _clients.Access?.Owners;
+
     /// <inheritdoc cref="ClientTable.HistoryLedger"/>
     internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;
 
@@ -152,6 +155,7 @@ public sealed partial class ReplicatedState
             Height = block.Height,
             Time = block.Time,
             Version = VersionIn(block.Epoch),
+            EpochOwners = Owners,
             TypedFormat = Limits.TypedFormat,
             BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps,
             StorageQuota = Limits.StorageQuota,
@@ -225,7 +229,14 @@ public sealed partial class ReplicatedState
     {
         if (WhyNotQuery(client, query, out var grant) is { } denial)
             return denial;
-        _machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = _limits.Format.SeparatesAuthorities }, query, result);
+        var context = new QueryContext
+        {
+            Grant = grant,
+            EpochOwners = Owners,
+            FirstVersion = VersionIn(Epoch.Genesis),
+            SeparatesAuthorities = _limits.Format.SeparatesAuthorities,
+        };
+        _machine.Query(context, query, result);
         ThrowIfFailed();
         return null;
     }

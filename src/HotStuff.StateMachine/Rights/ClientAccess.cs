@@ -29,7 +29,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     public required ClientAuthorities Authorities { get; set; }
 
     /// <summary>Decides each grant's <see cref="ClientGrant.Owner"/>. Validity and revocation go by the authority's key.</summary>
-    public OwnerList Owners { get; set; } = OwnerList.Empty;
+    public EpochOwners Owners { get; set; } = EpochOwners.None;
 
     /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
     public bool IsSeparated { get; set; }

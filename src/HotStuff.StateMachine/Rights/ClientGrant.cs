@@ -38,6 +38,10 @@ public sealed record ClientGrant
     /// <remarks>Only the chain knows the id. Outside a state machine, this is the <see cref="Authority"/>.</remarks>
     public string Owner { get => field ?? AuthorityKey; private init; }
 
+    /// <summary>The name under which the chain lists the <see cref="Owner"/>, such as <c>alpha</c>. No other member can have it.</summary>
+    /// <remarks>It equals <see cref="Owner"/> until the chain lists a name, and outside a state machine.</remarks>
+    public string OwnerName { get => field ?? Owner; private init; }
+
     /// <summary>The client's name. Any authority can issue any name, so it identifies a client only with <see cref="Owner"/>.</summary>
     public required string Name { get; init; }
 
@@ -63,6 +67,9 @@ public sealed record ClientGrant
     internal string AuthorityKey => field ??= Convert.ToHexStringLower(Authority.Span);
 
     internal ReadOnlyMemory<byte> OwnerBytes { get; private init; }
+
+    /// <summary>The owners of the epoch, for the calls of a state machine that have a grant and no context.</summary>
+    internal EpochOwners EpochOwners { get; private init; } = EpochOwners.None;
 
     internal Digest Digest => Digest.Of(Encoded.Span);
 
@@ -147,9 +154,12 @@ public sealed record ClientGrant
         }
     }
 
-    /// <summary>This grant with the <see cref="Owner"/> that a list gives its authority.</summary>
-    internal ClientGrant BoundTo(OwnerList owners) =>
-        owners.IdOf(AuthorityKey) is var id && id == Owner ? this : this with { Owner = id, OwnerBytes = Convert.FromHexString(id) };
+    /// <summary>This grant with the <see cref="Owner"/> that an epoch gives its authority.</summary>
+    internal ClientGrant BoundTo(EpochOwners owners)
+    {
+        var (id, name) = owners.Of(AuthorityKey);
+        return this with { Owner = id, OwnerName = name, OwnerBytes = Convert.FromHexString(id), EpochOwners = owners };
+    }
 
     internal bool IsSigned(ChainId chain, SignatureCheck verify) =>
         verify(Authority.Span, SignedBytes.Grant(chain, Digest.Of(Signed)), Encoded.Span[^SegmentProof.SignatureSize..]);

@@ -87,7 +87,22 @@ public sealed class Change
 /// <summary>The client that caused a change. Any authority can issue any name, so only both together identify a client.</summary>
 /// <param name="Authority">The <see cref="ClientGrant.Owner"/> of the client's grant: its member's id in hexadecimal.</param>
 /// <param name="Name">The name in the grant.</param>
-public sealed record ChangeCaller(string Authority, string Name);
+public sealed record ChangeCaller(string Authority, string Name)
+{
+    /// <summary>The member's permanent id, like <see cref="ClientGrant.Owner"/>. It is the same as <see cref="Authority"/>.</summary>
+    public string Owner => Authority;
+
+    /// <summary>The <see cref="ClientGrant.OwnerName"/> when the change was made; the id for changes from before typed format 4.</summary>
+    public string OwnerName => ListedName ?? Authority;
+
+    internal string? ListedName { get; init; }
+
+    /// <summary>Whether both are the same client, whether or not its owner had a name yet.</summary>
+    public bool Equals(ChangeCaller? other) => other is not null && Authority == other.Authority && Name == other.Name;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Authority, Name);
+}
 
 /// <summary>
 /// The subscriber cannot continue from its position. Read the state with <see cref="TypedClient.ReadWithNumberAsync"/>, and continue from

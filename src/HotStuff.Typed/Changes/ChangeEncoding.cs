@@ -31,6 +31,9 @@ internal sealed class ChangeEncoding(Declarations declarations)
     private const byte AllRows = 1;
     private const byte SomeRows = 2;
 
+    // Separates a client's name from its owner's. UTF-8 never has this byte.
+    private const byte BeforeOwnerName = 0xff;
+
     private const int AuthorityBytes = 32;
     private const int BlockBytes = 8;
 
@@ -113,9 +116,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         in CommandContext context, in Clock clock, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer,
         CommandStore state)
     {
-        byte[] caller = cause == ChangeCause.Client && context.Grant is { } grant
-            ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)]
-            : [];
+        var caller = cause == ChangeCause.Client && context.Grant is { } grant ? EncodeCaller(grant, clock) : [];
         // Earlier blocks have committed the other rows of a long migration.
         var hasRows = clock.Phase != VersionPhase.Migrating && TryEncodeRows(state);
         var rows = hasRows ? _rows.WrittenSpan : [];
@@ -158,6 +159,14 @@ internal sealed class ChangeEncoding(Declarations declarations)
         writer.Bytes(bytes);
     }
 
+    private static byte[] EncodeCaller(ClientGrant grant, in Clock clock) => clock.IsFormat4 && grant.OwnerName != grant.Owner
+        ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name), BeforeOwnerName, .. Encoding.UTF8.GetBytes(grant.OwnerName)]
+        : [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)];
+
+    private static ChangeCaller ReadCaller(string owner, ReadOnlySpan<byte> names) => names.IndexOf(BeforeOwnerName) is >= 0 and var end
+        ? new(owner, Encoding.UTF8.GetString(names[..end])) { ListedName = Encoding.UTF8.GetString(names[(end + 1)..]) }
+        : new(owner, Encoding.UTF8.GetString(names));
+
     /// <summary>Returns which rows the bytes have.</summary>
     private static byte ReadDetails(ref CanonicalReader reader, Change change)
     {
@@ -165,7 +174,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         change.Version = reader.Int32();
         change.Cause = (ChangeCause)reader.Byte();
         if (reader.Take(reader.Int32()) is { Length: >= AuthorityBytes } caller)
-            change.Caller = new(Convert.ToHexStringLower(caller[..AuthorityBytes]), Encoding.UTF8.GetString(caller[AuthorityBytes..]));
+            change.Caller = ReadCaller(Convert.ToHexStringLower(caller[..AuthorityBytes]), caller[AuthorityBytes..]);
         var extent = reader.Byte();
         if (extent is not (AllRows or SomeRows))
             return NoRows;

@@ -20,6 +20,9 @@ internal enum RequestKind : byte
     /// <summary>A command that only advances the time.</summary>
     Tick = 4,
     Changes = 5,
+
+    /// <summary>See <see cref="OwnersQuery"/>. It is not a valid <see cref="Envelope"/>, so in a block all binaries reject it.</summary>
+    Owners = 6,
 }
 
 /// <summary>The first byte of a response.</summary>

@@ -73,10 +73,14 @@ public abstract partial class TypedStateMachine
 
     void IStateMachine.Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        (_clock, _isOrdered) = (Clock.Read(_store), false);
+        (_clock, _isOrdered, _owners) = (Clock.Read(_store), false, context.EpochOwners ?? EpochOwners.None);
         var request = Envelope.Read(query);
         Caller = context.SeparatesAuthorities || request.Kind == RequestKind.Changes ? context.Grant : null;
-        if (IsMigrating)
+        // A chain that begins at a later version never answers by earlier rules. The client orders the query, which begins the version.
+        var isTooEarly = request.Kind == RequestKind.Query && RulesVersion < context.FirstVersion;
+        if (OwnersQuery.Is(query))
+            result.Write(OwnersQuery.Answer(_owners));
+        else if (IsMigrating || isTooEarly)
             result.Write([(byte)AnswerKind.Migrating]);
         else if (request.Kind == RequestKind.Changes)
             WriteChanges(PageRequest.Read(request.Body), result);
@@ -86,7 +90,14 @@ public abstract partial class TypedStateMachine
 
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        (_clock, Caller, _hasReadNow, _isOrdered) = (Clock.Read(_store), next.Grant, false, false);
+        PrepareReadFor(next.Grant);
+        (_hasReadNow, _isOrdered) = (false, false);
+        if (OwnersQuery.Is(query))
+        {
+            result.Write(OwnersQuery.Answer(_owners));
+            return true;
+        }
+
         var needsBlock = _clock.NextTimer <= next.Time?.ToUnixTimeMilliseconds()
             || VersionBegun < next.Version
             || _clock.Format < next.TypedFormat;
@@ -99,7 +110,7 @@ public abstract partial class TypedStateMachine
 
     bool IChangeFeed.FiltersFor(ClientGrant grant)
     {
-        (_clock, Caller) = (Clock.Read(_store), grant);
+        PrepareReadFor(grant);
         State.Begin(isCommand: false);
         try
         {
@@ -113,7 +124,7 @@ public abstract partial class TypedStateMachine
 
     Height? IChangeFeed.WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page)
     {
-        (_clock, Caller) = (Clock.Read(_store), grant);
+        PrepareReadFor(grant);
         if (IsMigrating || !topic.SequenceEqual(PageRequest.Topic) || Journal.RequestForNextBlock(_store, _clock, after) is not { } request)
             return null;
         WriteChanges(request, page);
@@ -158,6 +169,9 @@ public abstract partial class TypedStateMachine
         }
     }
 
+    private void PrepareReadFor(ClientGrant? grant) =>
+        (_clock, Caller, _owners) = (Clock.Read(_store), grant, grant?.EpochOwners ?? EpochOwners.None);
+
     private void WriteChanges(PageRequest request, IBufferWriter<byte> page)
     {
         State.Begin(isCommand: false);
@@ -174,6 +188,7 @@ public abstract partial class TypedStateMachine
     private void AdvanceClock(in CommandContext context)
     {
         (_clock, _context, _ids, _isOrdered, Caller) = (Clock.Read(_store), context, 0, true, null);
+        _owners = context.EpochOwners ?? EpochOwners.None;
         var time = Math.Max(_clock.Time, _context.Time?.ToUnixTimeMilliseconds() ?? 0);
         Journal.LetTimePass(ref _clock, time - _clock.Time);
         _clock.Time = time;
@@ -196,7 +211,9 @@ public abstract partial class TypedStateMachine
             return 0;
         _store.Ledger?.ChargeNobody();
         var (walk, written) = (new RowWalk(_store, State), 0L);
-        var mayContinue = walk.TryStartStep(_context.Height, _context.BeginsVersionsInSteps ? StepBytes : null);
+        // A new state has only the rows of Begin. With steps, its first commands could run by the rules of an earlier version.
+        var hasSteps = _context.BeginsVersionsInSteps && !(IsFormat4 && _clock.Version == 0);
+        var mayContinue = walk.TryStartStep(_context.Height, hasSteps ? StepBytes : null);
         while (mayContinue && VersionBegun < _context.Version)
         {
             State.Begin(isCommand: true);
@@ -484,7 +501,7 @@ public abstract partial class TypedStateMachine
 
     private string? WhyNotQuery(ClientGrant grant, in Envelope query)
     {
-        (_clock, Caller) = (Clock.Read(_store), grant);
+        PrepareReadFor(grant);
         // The rules must not see half-migrated tables, and the query gets no data anyway.
         if (IsMigrating)
             return null;

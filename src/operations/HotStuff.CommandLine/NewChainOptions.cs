@@ -22,6 +22,14 @@ internal sealed class NewChainOptions(ChainOptions defaults)
         "--signatures", "The signature scheme, which cannot be changed later", defaults.Signatures, [.. SignatureSuites.Names])
         .In(OptionGroup.Chain);
 
+    public Option<int?> Version { get; } = NewOption.OptionalInteger(
+        "--state-machine-version", "The version of the rules to begin with: your program's LatestVersion; by default 1", 1, int.MaxValue)
+        .In(OptionGroup.Chain);
+
+    public Option<string[]> Owners { get; } = NewOption.RepeatableText(
+        "--owner", "Adds a named owner: NAME=KEY,I,J with its public authority key and its replicas, if any; can be repeated", "OWNER")
+        .In(OptionGroup.Chain);
+
     public LimitOptions Limits { get; } = new(defaults.Limits);
 
     public ChainOptions Read(ParseResult arguments) => Read(arguments, defaults);
@@ -32,6 +40,9 @@ internal sealed class NewChainOptions(ChainOptions defaults)
         Protocol = arguments.GivenValue(Protocol) ?? basis.Protocol,
         Leaders = arguments.GivenValue(Leaders) ?? basis.Leaders,
         Signatures = arguments.GivenValue(Signatures) ?? basis.Signatures,
-        Limits = Limits.ReadNew(arguments, basis.Limits),
+        StateMachineVersion = arguments.GivenValue(Version) ?? basis.StateMachineVersion,
+        Limits = OwnersFormat.AddTo(
+            Limits.ReadNew(arguments, basis.Limits),
+            [.. (arguments.GivenValue(Owners) ?? []).Select(text => OwnerOptions.ReadOwner(Owners, text))]),
     };
 }

@@ -93,6 +93,8 @@ internal static class CeremonyMessageFile
             ["encryptionKey"] = enrolment.EncryptionKey,
         };
         GenesisFile.AddChoices(json, enrolment.Terms.Limits);
+        if (enrolment.Terms.FirstVersion > 1)
+            json[GenesisFile.StateMachineVersion] = enrolment.Terms.FirstVersion;
         GenesisFile.AddAddress(json, enrolment.Address);
         if (enrolment.Terms.Next is { } next)
             json["next"] = next.Encode();
@@ -127,7 +129,10 @@ internal static class CeremonyMessageFile
     {
         var terms = new CeremonyTerms(
             fields.Text("chain"), fields.Integer("replicas", 1, CeremonyTerms.MaxReplicas), fields.Text("protocol"), fields.Text("leaders"),
-            GenesisFile.DecodeLimits(fields));
+            GenesisFile.DecodeLimits(fields))
+        {
+            FirstVersion = GenesisFile.DecodeVersion(fields),
+        };
         var identityKey = fields.Text("identityKey").ToLowerInvariant();
         var encryptionKey = fields.Text("encryptionKey").ToLowerInvariant();
         var address = GenesisFile.DecodeAddress(fields);

@@ -67,7 +67,9 @@ internal sealed class CeremonyResult
     private Genesis CreateGenesis()
     {
         var terms = _roster.Terms;
-        return Genesis.Create(terms.Chain, terms.Protocol, terms.Leaders, CeremonyTerms.Signatures, terms.Limits, Validators, Commitments);
+        var first = new EpochTerms(
+            terms.Chain, terms.Protocol, terms.Leaders, CeremonyTerms.Signatures, terms.Limits, [.. Validators], [.. Commitments]);
+        return new Genesis("genesis", first with { StateMachineVersion = terms.FirstVersion });
     }
 
     private NextEpoch EpochOf(EpochPlan plan) =>

@@ -24,6 +24,9 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
     /// <summary>The planned epoch; null for a new chain.</summary>
     internal EpochPlan? Next { get; init; }
 
+    /// <summary>The version of the rules with which a new chain begins.</summary>
+    internal int FirstVersion { get; init; } = 1;
+
     internal Committee Committee => Next?.Committee ?? Committee.Of(Protocol, Replicas);
 
     /// <summary>Member list for error messages.</summary>
@@ -38,6 +41,9 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
     internal void Check(string source)
     {
         GenesisRules.CheckTerms(source, Chain, Protocol, Leaders, Signatures, Limits);
+        GenesisRules.CheckFirstVersion(source, FirstVersion, Limits);
+        if (Next is null)
+            GenesisRules.CheckOwnersReplicas(source, Limits, Replicas);
         if (Replicas is < 1 or > MaxReplicas)
             throw ConfigurationProblemException.Of(source, "replicas", $"{Replicas}", $"1 to {MaxReplicas}");
     }
@@ -64,6 +70,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
         ("typedFormat", $"{Limits.TypedFormat}"),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("stateMachine", Limits.StateMachine ?? "not named"),
+        (GenesisFile.StateMachineVersion, $"{FirstVersion}"),
         (OwnersFormat.Key, Limits.Owners.IsEmpty ? "none" : $"{OwnersFormat.DigestOf(Limits.Owners)}"),
         ("next", Next?.Digest.ToString() ?? "none"),
     ];

@@ -49,7 +49,7 @@ public sealed class EpochConfiguration
     /// <summary>The protocol limits.</summary>
     public ProtocolLimits Limits => Terms.Limits;
 
-    /// <summary>State machine version, initially 1.</summary>
+    /// <summary>The version of the state machine's rules.</summary>
     public int StateMachineVersion => Terms.StateMachineVersion;
 
     /// <summary>The next free replica number. Numbers are never reused.</summary>

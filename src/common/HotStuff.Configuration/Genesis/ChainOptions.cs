@@ -30,5 +30,22 @@ public sealed record ChainOptions
         TypedFormat = ProtocolLimits.LatestTypedFormat,
     };
 
+    /// <summary>
+    /// The named owners; by default none. Each id is the public key of an authority, which the chain gets in addition to those in
+    /// <see cref="Limits"/>. A name has 1 to 32 small letters, digits and hyphens, and starts with a letter.
+    /// </summary>
+    /// <remarks>These owners have no replicas, so the approvers of an epoch must vouch for their new keys.</remarks>
+    public IReadOnlyList<ChainOwner> Owners { get; init; } = [];
+
+    /// <summary>
+    /// The version of the rules with which the chain begins, by default 1. Set it to your state machine's <c>LatestVersion</c>. A later
+    /// version than 1 requires typed format 4.
+    /// </summary>
+    public int StateMachineVersion { get; init; } = 1;
+
     internal string Election => Leaders ?? LeaderElections.DefaultOf(Protocol);
+
+    /// <summary>The <see cref="Limits"/> with the <see cref="Owners"/>.</summary>
+    internal ProtocolLimits LimitsWithOwners() => OwnersFormat.AddTo(
+        Limits, [.. from owner in Owners let id = owner.Id.ToLowerInvariant() select new ListedOwner(id, owner.Name, [id], [])]);
 }

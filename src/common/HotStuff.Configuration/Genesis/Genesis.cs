@@ -25,6 +25,7 @@ public sealed class Genesis
     {
         terms = terms.Normalized();
         GenesisRules.Check(source, terms);
+        GenesisRules.CheckFirstVersion(source, terms.StateMachineVersion, terms.Limits);
         Terms = terms with { ChainId = GenesisRules.ChainIdOf(terms) };
         Committee = new Committee(ChainId, Epoch.Genesis, Validators.Length) { Resilience = ProtocolRules.ResilienceOf(Protocol) };
     }
@@ -51,8 +52,8 @@ public sealed class Genesis
     public ImmutableArray<string> Commitments => Terms.Commitments;
 
     /// <summary>
-    /// SHA-256 over name, protocol, leaders, signatures, limits, ordered validator keys and commitments. Addresses are excluded so that
-    /// replicas can move.
+    /// SHA-256 over name, protocol, leaders, signatures, limits, owners, the rules' version, ordered validator keys and commitments.
+    /// Addresses are excluded so that replicas can move.
     /// </summary>
     public ChainId ChainId => Terms.ChainId;
 

@@ -24,6 +24,9 @@ internal static class GenesisFile
     /// <summary>The key that holds the founders' member files. Only <c>hotstuff member check</c> reads them.</summary>
     internal const string Members = "members";
 
+    /// <summary>The key of the rules' version. A new chain omits it for version 1, because binaries up to 0.4.0 reject it there.</summary>
+    internal const string StateMachineVersion = "stateMachineVersion";
+
     private const string Addresses = "addresses";
     private const int MaxAddresses = 4 * Committee.MaxSize;
 
@@ -59,11 +62,10 @@ internal static class GenesisFile
         json["signatures"] = terms.Signatures;
         json["limits"] = Encode(terms.Limits);
         AddChoices(json, terms.Limits);
+        if (isLater || terms.StateMachineVersion > 1)
+            json[StateMachineVersion] = terms.StateMachineVersion;
         if (isLater)
-        {
-            json["stateMachineVersion"] = terms.StateMachineVersion;
             json["nextReplica"] = terms.NextReplica;
-        }
 
         json["validators"] = new JsonArray([.. terms.Validators.Select(Encode)]);
         // Omitted if empty, so that other epochs keep their digests. Binaries that do not know the key reject the epoch.
@@ -110,11 +112,17 @@ internal static class GenesisFile
             fields.Text("signatures"),
             DecodeLimits(fields),
             [.. fields.Objects("validators", 1, Committee.MaxSize).Select(validator => DecodeValidator(validator, maxReplica))],
-            []);
+            [])
+        {
+            StateMachineVersion = DecodeVersion(fields),
+        };
         return SignatureSuites.Names.Contains(terms.Signatures) && SignatureSuites.Get(terms.Signatures).HasCommitments
             ? terms with { Commitments = [.. fields.Texts("commitments", Committee.MaxSize)] }
             : terms;
     }
+
+    public static int DecodeVersion(JsonFields fields) =>
+        fields.Has(StateMachineVersion) ? fields.Integer(StateMachineVersion, 1, int.MaxValue) : 1;
 
     public static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 

@@ -34,8 +34,7 @@ internal static class GenesisRules
         }
 
         CheckObservers(source, terms, keys, endpoints);
-        if (terms.Limits.Owners.All.FirstOrDefault(owner => owner.Replicas.Any(replica => replica.Index >= terms.NextReplica)) is { } early)
-            throw new ConfigurationProblemException($"{source}: owners: {early.Name} has a replica that does not exist yet");
+        CheckOwnersReplicas(source, terms.Limits, terms.NextReplica);
         var quorum = Committee.Of(terms.Protocol, validators.Length).Quorum;
         if (suite.CommitmentProblem(quorum, [.. validators.Select(validator => validator.ShareKey)], terms.Commitments) is { } wrong)
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
@@ -98,6 +97,23 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
             CheckOneRound(source, protocol, leaders, signatures);
+    }
+
+    /// <summary>Validates the version of the rules with which a new chain begins.</summary>
+    public static void CheckFirstVersion(string source, int version, ProtocolLimits limits)
+    {
+        if (version < 1)
+            throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 or more");
+        if (version > 1 && MachineNames.IsBuiltIn(limits.StateMachine))
+            throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 with a built-in state machine");
+        if (version > 1 && !limits.Format.MayBeginAtLaterVersion)
+            throw new ConfigurationProblemException($"{source}: stateMachineVersion {version} needs typed format 4: add --typed-format 4");
+    }
+
+    public static void CheckOwnersReplicas(string source, ProtocolLimits limits, int nextReplica)
+    {
+        if (limits.Owners.All.FirstOrDefault(owner => owner.Replicas.Any(replica => replica.Index >= nextReplica)) is { } early)
+            throw new ConfigurationProblemException($"{source}: owners: {early.Name} has a replica that does not exist yet");
     }
 
     public static void CheckSize(string source, string protocol, int validators)
@@ -212,6 +228,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, "b3"u8.ToArray());
         if (genesis.Limits.TypedFormat > 1)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"t{genesis.Limits.TypedFormat}")));
+        if (genesis.StateMachineVersion > 1)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"v{genesis.StateMachineVersion}")));
         if (!genesis.Limits.Owners.IsEmpty)
             WriteBytes(ref writer, (byte[])[(byte)'o', .. OwnersFormat.DigestOf(genesis.Limits.Owners).ToArray()]);
         if (genesis.Limits.StateMachine is { } machine)

@@ -28,7 +28,7 @@ public static class KeyGenerator
                 + "write ChainOptions.Default.Limits with { ... } instead of new ProtocolLimits { ... }");
         }
 
-        return Generate(chain, replicas, address, options.Limits, options.Protocol, options.Leaders, options.Signatures, secret);
+        return CreateInAnyFormat(chain, replicas, options, address, secret);
     }
 
     /// <summary>
@@ -73,22 +73,31 @@ public static class KeyGenerator
         string signatures = "ed25519",
         Func<int, byte[]>? secret = null)
     {
+        limits ??= new ProtocolLimits();
+        limits = limits with { SignedCommands = signedCommands, BatchDigests = signedCommands && limits.BatchDigests };
+        var options = new ChainOptions { Protocol = protocol, Leaders = leaders, Signatures = signatures, Limits = limits };
+        return CreateInAnyFormat(chain, replicas, options, address, secret);
+    }
+
+    /// <summary>Like <see cref="Create"/>, but also allows unsigned commands.</summary>
+    internal static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) CreateInAnyFormat(
+        string chain, int replicas, ChainOptions options, Func<int, ReplicaAddress>? address, Func<int, byte[]>? secret)
+    {
         if (replicas is < 1 or > Committee.MaxSize)
             throw new ConfigurationProblemException($"the number of replicas is {replicas}; allowed: 1 to {Committee.MaxSize}");
 
         address ??= PortPlan.Default.Local;
         secret ??= System.Security.Cryptography.RandomNumberGenerator.GetBytes;
-        var suite = SignatureSuites.Get(signatures);
-        leaders ??= LeaderElections.DefaultOf(protocol);
-        limits ??= new ProtocolLimits();
-        limits = limits with { SignedCommands = signedCommands, BatchDigests = signedCommands && limits.BatchDigests };
+        var suite = SignatureSuites.Get(options.Signatures);
+        var (protocol, leaders, signatures, limits) = (options.Protocol, options.Election, options.Signatures, options.LimitsWithOwners());
         GenesisRules.CheckTerms("genesis", chain, protocol, leaders, signatures, limits);
         GenesisRules.CheckSize("genesis", protocol, replicas);
         var identities = Enumerable.Range(0, replicas).Select(_ => secret(Ed25519Keys.SecretSize)).ToArray();
         var shares = suite.GenerateKeys(replicas, Committee.Of(protocol, replicas).Quorum, secret);
         var validators = identities.Select((identity, i) =>
             new Validator(new ReplicaId(i), Ed25519Keys.PublicKeyOf(identity), shares.ShareKeys[i], address(i)));
-        var genesis = Genesis.Create(chain, protocol, leaders, signatures, limits, validators, shares.Commitments);
+        var terms = new EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. shares.Commitments]);
+        var genesis = new Genesis("genesis", terms with { StateMachineVersion = options.StateMachineVersion });
         var keys = identities
             .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]))
             .ToArray();

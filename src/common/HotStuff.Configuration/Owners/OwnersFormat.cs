@@ -27,6 +27,22 @@ internal static class OwnersFormat
     public static OwnerList Decode(JsonFields terms) =>
         terms.Has(Key) ? new OwnerList(terms.Objects(Key, 1, MaxOwners).Select(DecodeOwner)) : OwnerList.Empty;
 
+    /// <summary>Like <see cref="ProtocolLimits.WithOwners"/>, for owners from a user. Each has its id as its only key.</summary>
+    /// <exception cref="ConfigurationProblemException">A key is invalid, or there are too many.</exception>
+    public static ProtocolLimits AddTo(ProtocolLimits limits, IReadOnlyCollection<ListedOwner> owners)
+    {
+        if (owners.FirstOrDefault(owner => !Ed25519PublicKeys.IsKey(owner.Id)) is { } wrong)
+        {
+            throw ConfigurationProblemException.Of(
+                Key, $"the id of {PlainTerms.Shown(wrong.Name)}", PlainTerms.Shown(wrong.Id), $"a public key, {Ed25519PublicKeys.Allowed}");
+        }
+
+        var count = owners.Select(owner => owner.Id).Union(limits.Authorities?.Keys ?? [], StringComparer.Ordinal).Count();
+        return count <= ClientAuthorities.MaxKeys
+            ? limits.WithOwners(owners)
+            : throw new ConfigurationProblemException($"the chain has {count} authorities; allowed: up to {ClientAuthorities.MaxKeys}");
+    }
+
     /// <summary>Explains why the list is malformed or ambiguous; null if it is valid.</summary>
     public static string? Problem(ProtocolLimits limits)
     {

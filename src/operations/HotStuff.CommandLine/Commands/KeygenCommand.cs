@@ -54,6 +54,7 @@ internal sealed class KeygenCommand : HostCommand
         : base("keygen", "Creates a new chain's genesis.json (public) and one private key file per replica (mode 0600).")
     {
         Add([_chain, _replicas, _hosts, _basePort, _out, _force, _terms.Protocol, _terms.Leaders, _terms.Signatures, .. _terms.Limits.All]);
+        Add(OptionGroup.Chain, _terms.Owners, _terms.Version);
         Add(OptionGroup.Ceremony, _distributed, _replica, _exchange, _without, _wait, _epoch, _key);
     }
 
@@ -162,7 +163,7 @@ internal sealed class KeygenCommand : HostCommand
     {
         // Released scripts may pass --typed-format, which has no effect here.
         var limits = _terms.Limits.All.Except([_terms.Limits.TypedFormat]);
-        Option[] terms = [_chain, _replicas, _terms.Protocol, _terms.Leaders, _hosts, _basePort, .. limits];
+        Option[] terms = [_chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Version, _hosts, _basePort, .. limits];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");
         return new DistributedEpochKeys(
@@ -196,10 +197,16 @@ internal sealed class KeygenCommand : HostCommand
     {
         var terms = agreed is null
             ? NewTerms(arguments)
-            : _terms.Read(arguments, new ChainOptions { Protocol = agreed.Protocol, Leaders = agreed.Leaders, Limits = agreed.Limits });
+            : _terms.Read(arguments, new ChainOptions
+            {
+                Protocol = agreed.Protocol,
+                Leaders = agreed.Leaders,
+                Limits = agreed.Limits,
+                StateMachineVersion = agreed.FirstVersion,
+            });
         var name = arguments.GivenValue(_chain) ?? agreed?.Chain ?? arguments.GetRequiredValue(_chain);
         var replicas = agreed is null || arguments.IsGiven(_replicas) ? arguments.GetValue(_replicas) : agreed.Replicas;
-        return new CeremonyTerms(name, replicas, terms.Protocol, terms.Election, terms.Limits);
+        return new CeremonyTerms(name, replicas, terms.Protocol, terms.Election, terms.Limits) { FirstVersion = terms.StateMachineVersion };
     }
 
     private void CheckUnchanged(CeremonyState state, CeremonyTerms terms, ParseResult arguments)

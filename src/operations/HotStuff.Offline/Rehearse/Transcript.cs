@@ -104,6 +104,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
             Height = state.Height,
             Time = state.Last?.Time,
             Version = state.VersionIn(state.Last?.Epoch ?? Epoch.Genesis),
+            EpochOwners = state.Owners,
             TypedFormat = limits.TypedFormat,
             BeginsVersionsInSteps = limits.Format.BeginsVersionsInSteps,
         };

@@ -35,16 +35,20 @@ internal sealed class ChainOffer
 
     public CeremonyTerms CeremonyTerms => IsGenesis
         ? new CeremonyTerms(Terms.Chain, Terms.Validators.Length, Terms.Protocol, Terms.Leaders, Terms.Limits)
+        {
+            FirstVersion = Terms.StateMachineVersion,
+        }
         : CeremonyTerms.Of(new EpochPlan(Terms));
 
     /// <summary>Numbers the members by name, so that the same members and terms give the same file, whoever assembles it.</summary>
     public static ChainOffer Assemble(
-        string source, IEnumerable<Member> members, string chain, string protocol, string leaders, ProtocolLimits limits)
+        string source, IEnumerable<Member> members, string chain, string protocol, string leaders, ProtocolLimits limits, int version = 1)
     {
         Member[] founders = [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
         var validators = founders.Select((member, i) => member.As(new ReplicaId(i)));
         limits = limits with { Owners = OwnersOf(founders, limits) };
-        return Of(source, new EpochTerms(chain, protocol, leaders, founders[0].Signatures, limits, [.. validators], []), founders);
+        var terms = new EpochTerms(chain, protocol, leaders, founders[0].Signatures, limits, [.. validators], []);
+        return Of(source, terms with { StateMachineVersion = version }, founders);
     }
 
     public static ChainOffer Of(NextEpoch next) => new(next.Configuration.Terms, []);

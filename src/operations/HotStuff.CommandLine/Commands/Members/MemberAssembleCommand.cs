@@ -24,7 +24,7 @@ internal sealed class MemberAssembleCommand : HostCommand
     {
         Arguments.Add(_files);
         _chain.Required = true;
-        Add([_chain, _open, _out, _terms.Protocol, _terms.Leaders, .. _terms.Limits.All]);
+        Add([_chain, _open, _out, _terms.Protocol, _terms.Leaders, _terms.Version, .. _terms.Limits.All]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -46,7 +46,8 @@ internal sealed class MemberAssembleCommand : HostCommand
         var terms = _terms.Read(arguments);
         var limits = WithAuthorities(arguments, _terms.Limits.ForService(arguments, terms.Limits), members);
         limits = _terms.Limits.ForOwners(arguments, limits);
-        var offer = ChainOffer.Assemble(file, members, arguments.GetRequiredValue(_chain)!, terms.Protocol, terms.Election, limits);
+        var offer = ChainOffer.Assemble(
+            file, members, arguments.GetRequiredValue(_chain)!, terms.Protocol, terms.Election, limits, terms.StateMachineVersion);
         ConfigurationFile.Replace(file, offer.ToBytes());
 
         Console.Out.WriteLine($"{file}: public; chain {offer.Terms.Chain} of {string.Join(", ", offer.Founders.Select(one => one.Name))}");

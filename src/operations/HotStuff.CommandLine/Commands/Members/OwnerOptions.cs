@@ -29,7 +29,7 @@ internal sealed class OwnerOptions
         {
             ListsFounders = arguments.GetValue(_list),
             Filed = [.. isDeclared[false].Select(Member.Load).Select(UnverifiedMember.Of)],
-            Declared = [.. isDeclared[true].Select(ReadOwner)],
+            Declared = [.. isDeclared[true].Select(text => ReadOwner(_owners, text))],
             Authorities = [.. (arguments.GetValue(_replace) ?? []).Select(text => ReadNamedKey(_replace, text))],
             VouchedFor = HostNames.Split(arguments.GetValue(VouchFor) ?? ""),
         };
@@ -39,13 +39,14 @@ internal sealed class OwnerOptions
         ? (name, Convert.ToHexStringLower(PublicKeys.Read($"the key in {option.Name}", key)))
         : throw ProblemException.Usage($"{option.Name} is '{text}'; allowed: NAME=KEY, with an owner's name and a public key");
 
-    private ListedOwner ReadOwner(string text)
+    /// <summary>Parses <c>NAME=KEY,I,J</c>.</summary>
+    public static ListedOwner ReadOwner(Option option, string text)
     {
         var parts = text.Split(',');
-        var (name, key) = ReadNamedKey(_owners, parts[0]);
+        var (name, key) = ReadNamedKey(option, parts[0]);
         var replicas = parts[1..].Select(part => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             ? new ReplicaId(index)
-            : throw ProblemException.Usage($"{_owners.Name} has '{part}' after the key; allowed: the numbers of the owner's replicas"));
+            : throw ProblemException.Usage($"{option.Name} has '{part}' after the key; allowed: the numbers of the owner's replicas"));
         return new ListedOwner(key, name, [key], [.. replicas.Order()]);
     }
 }

@@ -40,6 +40,9 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
+    private readonly Option<string?> _ownerName = NewOption.OptionalText(
+        "--owner-name", "Names the owner of the new authority, and of the replicas that no --owner has", "NAME").In(OptionGroup.Chain);
+
     private readonly NewChainOptions _terms = new();
 
     public ProvisionCommand()
@@ -56,7 +59,10 @@ internal sealed class ProvisionCommand : HostCommand
     private Option<string?> Machine => _terms.Limits.Machine;
 
     private IReadOnlyList<Option> OfNewChain =>
-        [_open, _chain, _basePort, _terms.Protocol, _terms.Signatures, .. _terms.Limits.All.Except([Machine])];
+    [
+        _open, _chain, _basePort, _terms.Protocol, _terms.Signatures, .. _terms.Limits.All.Except([Machine]), _ownerName, _terms.Owners,
+        _terms.Version,
+    ];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -159,10 +165,20 @@ internal sealed class ProvisionCommand : HostCommand
         // In an older format, only the nodes' settings name a built-in machine.
         if (!limits.Format.MayNameStateMachine && MachineNames.IsBuiltIn(limits.StateMachine))
             limits = limits with { StateMachine = null };
+        if (terms.StateMachineVersion > 1 && !arguments.IsGiven(_program))
+            throw ProblemException.Usage($"{_terms.Version.Name} needs {_program.Name}; the built-in state machines have only version 1");
+        if (authority is null && (arguments.IsGiven(_ownerName) || arguments.IsGiven(_terms.Owners)))
+            throw ProblemException.Usage($"{_open.Name} creates a chain without authorities, which has no owners to name");
         if (authority is null && limits.Authorities is not null)
             throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)
             limits = limits with { Authorities = new ClientAuthorities([$"{authority}", .. limits.Authorities?.Keys ?? []]) };
+        if (arguments.GetValue(_ownerName) is { } name)
+        {
+            var own = Enumerable.Range(0, replicas).Select(i => new ReplicaId(i)).Where(replica => terms.Limits.Owners.Of(replica) is null);
+            limits = limits.WithOwners([new ListedOwner($"{authority}", name, [$"{authority}"], [.. own])]);
+        }
+
         limits = _terms.Limits.ForOwners(arguments, limits);
         return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms with { Limits = limits }, addressOf);
     }
