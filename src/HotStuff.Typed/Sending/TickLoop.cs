@@ -15,6 +15,8 @@ internal sealed class TickLoop(
     private const int MinPauseMs = StateMachine.HistoryLedger.TickPause;
     private const int MaxPauseMs = 300;
 
+    // A tick that is in flight when its authority is replaced is denied, although the host has its next grant.
+    private static readonly TimeSpan AfterFirstFailure = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(2);
 
@@ -27,6 +29,7 @@ internal sealed class TickLoop(
     public async Task RunAsync(CancellationToken stopping)
     {
         _reportedAt = Time.GetTimestamp();
+        var pause = AfterFirstFailure;
         while (true)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(MinPauseMs + _runtime.RandomBelow(MaxPauseMs - MinPauseMs)), Time, stopping);
@@ -36,11 +39,13 @@ internal sealed class TickLoop(
             try
             {
                 await client.TickAsync(stopping);
+                pause = AfterFirstFailure;
             }
             catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.Denied or ClientFailure.WrongChain)
             {
                 denied(failure.Message);
-                await Task.Delay(AfterFailure, Time, stopping);
+                await Task.Delay(pause, Time, stopping);
+                pause = AfterFailure;
             }
             catch (HotStuffClientException)
             {
