@@ -89,10 +89,10 @@ public static class FaultSimulation
         ArgumentOutOfRangeException.ThrowIfLessThan(options.TypedFormat, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.TypedFormat, ProtocolLimits.LatestTypedFormat);
         // A state machine that cannot be replicated throws here, and not inside a replica.
-        _ = machine();
+        var latestVersion = machine().LatestVersion;
         var chain = options.Chain ?? ChainOptions.Default;
         chain = chain with { Limits = chain.Limits with { TypedFormat = options.TypedFormat } };
-        SimulatedChain.Check(chain, options.Replicas, options.Authorities);
+        SimulatedChain.Check(chain, options.Replicas, options.Authorities, latestVersion);
         var spec = new NodeSpec
         {
             Protocol = options.Chain?.Protocol,

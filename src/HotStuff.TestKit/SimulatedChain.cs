@@ -7,14 +7,21 @@ namespace HotStuff.TestKit;
 internal static class SimulatedChain
 {
     /// <summary>Throws for an invalid chain, which would otherwise fail inside a replica.</summary>
-    public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities)
+    public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities, int latestVersion)
     {
-        _ = KeyGenerator.Create("test", replicas, options with { Limits = options.Limits.WithOwners(authorities) });
-        if (options.Limits.Authorities is not null && authorities.Count == 0)
-            throw new ArgumentException("The test has no keys of the limits' authorities. Name them in Authorities.", nameof(options));
+        var (genesis, _) = KeyGenerator.Create("test", replicas, options with { Limits = options.Limits.WithTestOwners(authorities) });
+        if (genesis.Limits.Authorities is not null && authorities.Count == 0)
+            throw new ArgumentException("The test has no keys of the chain's owners. Name them in Authorities.", nameof(options));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.StateMachineVersion, latestVersion);
     }
 
     /// <summary>The protocol is missing, because the plan depends on it. Set <see cref="NodeSpec.Protocol"/>.</summary>
-    public static NodePlan WithChain(this NodePlan plan, ChainOptions chain) =>
-        plan with { Leaders = chain.Leaders, Signatures = chain.Signatures, Limits = chain.Limits, KeepsTerms = true };
+    public static NodePlan WithChain(this NodePlan plan, ChainOptions chain) => plan with
+    {
+        Leaders = chain.Leaders,
+        Signatures = chain.Signatures,
+        Limits = chain.LimitsWithOwners(),
+        FirstVersion = chain.StateMachineVersion,
+        KeepsTerms = true,
+    };
 }

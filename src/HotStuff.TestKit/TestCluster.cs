@@ -61,7 +61,7 @@ public sealed record TestClusterOptions
 /// <remarks>Replicas log errors to the console. A wait that fails throws a <see cref="TestKitException"/> with the reason.</remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
-    // Grants the hosts and the cluster itself the empty command that runs timers and starts versions.
+    // Only for a chain whose authorities are all given as public keys, because the rules see this one as a further owner.
     private const string OwnAuthority = "hotstuff/test-cluster";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -71,22 +71,21 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly TestPorts _ports;
     private readonly Genesis _genesis;
     private readonly ReconnectingClient _client;
-    private readonly ReconnectingClient _ticker;
     private readonly ConcurrentQueue<(ReconnectingClient Client, ClientCredentials Credentials)> _callers = [];
     private readonly IHost?[] _hosts;
     private readonly Type[] _machines;
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-test-").FullName;
+    private ReconnectingClient? _ticker;
     private OwnerList _owners;
 
     private TestCluster(TestClusterOptions options, Type machine)
     {
         (_options, _ports) = (options, TestPorts.Reserve(options.Replicas));
         (_hosts, _machines) = (new IHost?[options.Replicas], [.. Enumerable.Repeat(machine, options.Replicas)]);
-        var limits = options.Limits.WithOwners(options.Authorities) with { TypedFormat = options.TypedFormat };
-        var owners = limits.Authorities;
-        if (owners is not null)
-            limits = limits with { Authorities = new ClientAuthorities([.. owners.Keys, TestAuthorities.OwnerOf(OwnAuthority)]) };
-        _owners = limits.Owners;
+        var isOpen = options is { Authorities: [], Limits.Authorities: null, Chain: null or { Owners: [] } };
+        var limits = options.Limits with { TypedFormat = options.TypedFormat };
+        if (!isOpen)
+            limits = limits.WithTestOwners([HostAuthority, .. options.Authorities]);
         (_genesis, var keys) = options.Chain is { } chain
             ? KeyGenerator.Create("test", options.Replicas, chain with { Limits = limits }, _ports.AddressOf)
             : KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
@@ -94,7 +93,11 @@ public sealed class TestCluster : IAsyncDisposable
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);
         _client = new ReconnectingClient(new ClientOptions { Genesis = _genesis });
-        _ticker = owners is null ? _client : Connect(HostFiles, OwnAuthority, "host", ClientRights.None, scope: "", expiry: null);
+        _owners = _genesis.Limits.Owners;
+        if (isOpen)
+            return;
+        ClientKey.Create($"{HostFiles}.key").Dispose();
+        GrantHosts(_owners);
     }
 
     /// <summary>The genesis file, for additional clients.</summary>
@@ -104,6 +107,12 @@ public sealed class TestCluster : IAsyncDisposable
     public IHotStuffClient Client => _client;
 
     private string HostFiles => Path.Combine(_directory, "host");
+
+    // Grants the hosts and the cluster itself the empty command that runs timers and starts versions.
+    private string HostAuthority => _options.Authorities is [var first, ..] ? first : OwnAuthority;
+
+    private ReconnectingClient Ticker =>
+        _ticker ??= _genesis.Limits.Authorities is null ? _client : Connect(HostAuthority, "host", ClientRights.None, "", expiry: null);
 
     private IEnumerable<(int Index, ReplicaService Service)> Running =>
         _hosts.Index().Where(host => host.Item is not null)
@@ -144,7 +153,7 @@ public sealed class TestCluster : IAsyncDisposable
         ClientRights rights = TestAuthorities.ReadAndWrite,
         string scope = "",
         DateTimeOffset? expiry = null) =>
-        Connect(Path.Combine(_directory, $"client-{Guid.NewGuid():N}"), Known(authority), name, rights, scope, expiry);
+        Connect(Known(authority), name, rights, scope, expiry);
 
     /// <summary>
     /// Starts an epoch that gives an authority a new key. Its existing clients lose their rights, and later clients from <see cref="As"/>
@@ -154,9 +163,13 @@ public sealed class TestCluster : IAsyncDisposable
     public async Task ReplaceAuthorityAsync(string authority)
     {
         var owner = _owners.Of(TestAuthorities.OwnerOf(Known(authority)))!;
-        var changes = new OwnerChanges { Authorities = [(owner.Name, TestAuthorities.PublicKeyOf(authority, owner.Keys.Length))] };
+        var key = TestAuthorities.PublicKeyOf(authority, owner.Keys.Length);
+        var changes = new OwnerChanges { Authorities = [(owner.Name, key)] };
+        // As in production, the hosts get their next grant first, and use it when its epoch begins.
+        GrantHosts(_owners.With(owner with { Keys = owner.Keys.Add(key) }));
         await BeginEpochAsync(
             $"the epoch with the new key of {authority}", current => NextEpoch.DraftWithObservers(current, null, owners: changes));
+        _ticker = null;
         // The state adopts the new keys with the epoch's first block.
         await WaitAsync(async () =>
         {
@@ -212,7 +225,7 @@ public sealed class TestCluster : IAsyncDisposable
         {
             // The tick comes second, so that f+1 replicas have executed the block in which the version began.
             var hasBegun = Running.Any(one => one.Service.Typed?.HasBegun(version) == true);
-            await new TypedClient(_ticker).TickAsync();
+            await new TypedClient(Ticker).TickAsync();
             return hasBegun ? null : $"version {version} is still building its indexes or migrating rows";
         });
         foreach (var (_, service) in Running)
@@ -274,10 +287,17 @@ public sealed class TestCluster : IAsyncDisposable
 
     private string KeyFileOf(int replica) => Path.Combine(_directory, $"replica-{replica}.key");
 
-    /// <summary>Writes a key and its grant to two files that start with the given path, and returns their client.</summary>
-    private ReconnectingClient Connect(
-        string files, string authority, string name, ClientRights rights, string scope, DateTimeOffset? expiry)
+    private void GrantHosts(OwnerList owners)
     {
+        using var key = ClientKey.Load($"{HostFiles}.key");
+        GrantFile.Save($"{HostFiles}.grant", TestAuthorities.Grant(
+            _genesis.ChainId, HostAuthority, key.PublicKey.Span, "host", ClientRights.None, scope: "", expiry: null, owners));
+    }
+
+    /// <summary>Writes a new key and its grant to two files, and returns their client.</summary>
+    private ReconnectingClient Connect(string authority, string name, ClientRights rights, string scope, DateTimeOffset? expiry)
+    {
+        var files = Path.Combine(_directory, $"client-{Guid.NewGuid():N}");
         using (var key = ClientKey.Create($"{files}.key"))
         {
             var grant = TestAuthorities.Grant(_genesis.ChainId, authority, key.PublicKey.Span, name, rights, scope, expiry, _owners);

@@ -6,27 +6,12 @@ namespace HotStuff.TestKit;
 /// <summary>Turns the <c>Authorities</c> of a test's options into the owners of its chain, alike for all kinds of clusters.</summary>
 internal static class TestOwners
 {
-    /// <summary>An authority may have any name, so one that no chain can list is replaced.</summary>
-    public static ListedOwner EntryOf(string authority)
-    {
-        var id = TestAuthorities.OwnerOf(authority);
-        return new ListedOwner(id, ListedOwner.IsName(authority) ? authority : $"owner-{id[..16]}", [id], []);
-    }
-
-    public static ProtocolLimits WithOwners(this ProtocolLimits limits, IReadOnlyList<string> authorities)
-    {
-        ArgumentNullException.ThrowIfNull(authorities);
-        var owners = authorities.Select(EntryOf).ToList();
-        return owners.Count == 0 ? limits : limits with
-        {
-            Authorities = new ClientAuthorities([.. limits.Authorities?.Keys ?? [], .. owners.Select(owner => owner.Id)]),
-            Owners = owners.Aggregate(limits.Owners, (list, owner) => list.With(owner)),
-        };
-    }
+    public static ProtocolLimits WithTestOwners(this ProtocolLimits limits, IReadOnlyList<string> authorities) =>
+        limits.WithOwners([.. authorities.Select(EntryOf)]);
 
     public static NodePlan WithOwners(this NodePlan plan, IReadOnlyList<string> authorities) => plan with
     {
-        Limits = plan.Limits.WithOwners(authorities),
+        Limits = plan.Limits.WithTestOwners(authorities),
         HasAuthorities = authorities.Count > 0,
         NamedAuthorities =
             [.. authorities.Distinct(StringComparer.Ordinal).Select(name => new NamedAuthority(name, TestAuthorities.SecretOf(name)))],
@@ -37,4 +22,11 @@ internal static class TestOwners
         authorities.Contains(authority, StringComparer.Ordinal)
             ? authority
             : throw new ArgumentException($"Add '{authority}' to {optionsType}.Authorities.", nameof(authority));
+
+    /// <summary>An authority may have any name, so one that no chain can list is replaced.</summary>
+    private static ListedOwner EntryOf(string authority)
+    {
+        var id = TestAuthorities.OwnerOf(authority);
+        return new ListedOwner(id, ListedOwner.IsName(authority) ? authority : $"owner-{id[..16]}", [id], []);
+    }
 }

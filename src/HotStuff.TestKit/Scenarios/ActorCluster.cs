@@ -73,10 +73,10 @@ public sealed class ActorCluster : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Replicas, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Replicas, 64);
         ArgumentNullException.ThrowIfNull(options.Chain);
-        SimulatedChain.Check(options.Chain, options.Replicas, options.Authorities);
         // An invalid state machine throws here, and not inside a replica.
         if (machine() is not { } sample || ReferenceEquals(sample, machine()))
             throw new ArgumentException("Each replica needs its own state machine: return a new one from each call.", nameof(machine));
+        SimulatedChain.Check(options.Chain, options.Replicas, options.Authorities, sample.LatestVersion);
 
         var cluster = new ActorCluster(machine, sample is TypedStateMachine, options);
         cluster.Launch(sample.LatestVersion);

@@ -13,6 +13,38 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
     private enum Problem { NotAMember }
 
     [Fact]
+    public async Task All_kinds_of_tests_show_the_same_owners_and_version_to_their_first_command()
+    {
+        const string Expected = "beta of alpha,beta in version 2";
+        var chain = new ChainOptions { StateMachineVersion = 2 };
+        await using var memory = new InMemoryClient(new Notes()) { Version = 2 };
+        await using var alpha = memory.As("alpha");
+        await using var real = await TestCluster.CreateAsync<Notes>(new() { Replicas = 1, Chain = chain, Authorities = Both });
+        using var scenario = ActorCluster.Start(() => new Notes(), new() { Chain = chain, Authorities = Both });
+
+        Assert.Equal(Expected, await new TypedClient(memory.As("beta")).SendAsync(new Describe()));
+        Assert.Equal(Expected, await new TypedClient(real.As("beta")).SendAsync(new Describe()));
+        Assert.Equal(Expected, scenario.As("beta").Send(new Describe()).WaitForResponse());
+        Assert.Single(scenario.World.Operator.Epochs);
+        Simulate(async client => Assert.Equal(Expected, await client.As("beta").SendAsync(new Describe())), Small with { Chain = chain });
+    }
+
+    [Fact]
+    public async Task A_test_cluster_runs_timers_and_versions_after_its_first_owner_has_replaced_its_key()
+    {
+        await using var cluster = await TestCluster.CreateAsync<Notes>(
+            new() { Replicas = 1, Chain = ChainOptions.Default, Authorities = ["Any Name", "beta"] });
+        var beta = new TypedClient(cluster.As("beta"));
+        await beta.SendAsync(new Write(1));
+
+        await cluster.ReplaceAuthorityAsync("Any Name");
+        await beta.SendAsync(new SetTimer());
+
+        await beta.ChangesAsync().FirstAsync(change => change.Is<Ring, string>(out _, out _)).Soon();
+        await cluster.BeginVersionAsync(2);
+    }
+
+    [Fact]
     public void A_scenario_enforces_grants_and_reports_only_the_commands_of_the_test()
     {
         using var cluster = ActorCluster.Start(() => new Notes(), new() { Authorities = Both });
@@ -85,6 +117,12 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
 
     public sealed record Write(int Length) : ICommand<string>;
 
+    public sealed record Describe : ICommand<string>;
+
+    public sealed record SetTimer : ICommand<int>;
+
+    public sealed record Ring : ICommand<string>;
+
     public sealed record Crash : ICommand<int>;
 
     public sealed record Forbidden : ICommand<int>;
@@ -94,6 +132,19 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
         private static readonly string Beta = TestAuthorities.OwnerOf("beta");
 
         private readonly Table<string, string> _notes = new("notes");
+
+        public override int LatestVersion => 2;
+
+        public string Apply(Describe describe) =>
+            $"{Caller!.OwnerName} of {string.Join(',', Owners.Select(owner => owner.Name))} in version {Version}";
+
+        public int Apply(SetTimer set)
+        {
+            Schedule(Now, new Ring());
+            return 0;
+        }
+
+        public string Apply(Ring ring) => _notes["timer"] = "has rung";
 
         public string Apply(Write write)
         {

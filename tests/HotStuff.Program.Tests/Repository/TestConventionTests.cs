@@ -9,8 +9,8 @@ public sealed class TestConventionTests
     [
         // Released functions, which keep their results.
         "SimulatedKeys.cs", "TestCluster.cs",
-        // These copy the formats of a real chain, or draw them from a seed.
-        "Operator.cs", "WarmUp.cs",
+        // This copies the formats of a real chain.
+        "WarmUp.cs",
         // Tests of old formats.
         "ClientCommandTests.cs", "ConnectTests.cs", "DefaultChainTests.cs", "FakeCluster.cs", "GenesisTests.cs",
     ];

@@ -31,9 +31,15 @@ internal sealed class Operator
         var limits = _authority is null ? plan.Limits : plan.Limits with { Authorities = new ClientAuthorities([$"{_authority}"]) };
         if (_authority is not null && plan.Tactics.HasFlag(Tactics.Takeover))
             limits = limits with { Owners = Takeover.OwnersOf(plan, $"{_authority}") };
-        (Genesis, _founders) = KeyGenerator.Generate(
-            "simulated", plan.Replicas, limits.SignedCommands, AddressOf, limits, plan.Protocol, plan.Leaders, plan.Signatures,
-            process.RandomBytes);
+        var chain = new ChainOptions
+        {
+            Protocol = plan.Protocol,
+            Leaders = plan.Leaders,
+            Signatures = plan.Signatures,
+            Limits = limits with { BatchDigests = limits.SignedCommands && limits.BatchDigests },
+            StateMachineVersion = plan.FirstVersion,
+        };
+        (Genesis, _founders) = KeyGenerator.CreateInAnyFormat("simulated", plan.Replicas, chain, AddressOf, process.RandomBytes);
         Distributed = Genesis;
         _epochs = [EpochConfiguration.Of(Genesis)];
     }

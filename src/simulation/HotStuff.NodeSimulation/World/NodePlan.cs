@@ -23,6 +23,9 @@ internal sealed record NodePlan
 
     public string Signatures { get; init; } = ChainOptions.Default.Signatures;
 
+    /// <inheritdoc cref="ChainOptions.StateMachineVersion"/>
+    public int FirstVersion { get; init; } = 1;
+
     public required int Replicas { get; init; }
 
     public required ProtocolLimits Limits { get; init; }
