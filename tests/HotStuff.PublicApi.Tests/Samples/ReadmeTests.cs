@@ -38,6 +38,15 @@ public sealed partial class ReadmeTests
         Checkout.Read($"tests/HotStuff.PublicApi.Tests/Samples/{file}"),
         StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(0, "ShopHostTests.cs", 8)]
+    [InlineData(1, "Orders.cs", 0)]
+    [InlineData(2, "Projection.cs", 4)]
+    public void The_code_for_Akka_applications_is_the_code_that_these_tests_run(int block, string file, int indent) => Assert.Contains(
+        Code().Matches(Checkout.Read("docs/build/akka.md"))[block].Groups["code"].Value.TrimEnd().ReplaceLineEndings("\n".PadRight(1 + indent)),
+        Checkout.Read($"tests/HotStuff.PublicApi.Tests/Samples/AkkaApplication/{file}"),
+        StringComparison.Ordinal);
+
     [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Code();
 }
