@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Http.Json;
+using HotStuff.Client;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Samples.Tests;
+
+/// <summary>One member's folder, and its process of samples/Invoices.</summary>
+internal sealed class InvoiceMember(string root, string name, int replica) : IDisposable
+{
+    public static readonly string Service = Path.Combine(Checkout.OutputOf("samples/Invoices"), "Invoices.dll");
+
+    private readonly string _folder = Directory.CreateDirectory(Path.Combine(root, name)).FullName;
+    private readonly ConcurrentQueue<string> _log = new();
+    private readonly HttpClient _http = new();
+    private TestProcess? _process;
+    private string _address = "";
+
+    public string Name => name;
+
+    public string KeyFile => $"replica-{replica}.key";
+
+    public string Log => string.Join('\n', _log);
+
+    public string PathOf(string file) => Path.Combine(_folder, file);
+
+    public bool Holds(string marker) => Marker.FilesWith(marker, PathOf("private")).Length > 0;
+
+    public string CreateKey(string file)
+    {
+        using var key = ClientKey.Create(PathOf(file));
+        return $"{key}";
+    }
+
+    public void Grant(string authorityFile)
+    {
+        using var authority = ClientKey.Load(PathOf(authorityFile));
+        using var client = ClientKey.Load(PathOf("client.key"));
+        GrantFile.Save(PathOf("next.grant"), ClientGrant.Create(
+            Genesis.Load(PathOf("genesis.json")).ChainId, authority.PublicKey.Span, client.PublicKey.Span, "service",
+            ClientRights.Read | ClientRights.Write, "", DateTimeOffset.MaxValue, statement => authority.Sign(statement)));
+        File.Move(PathOf("next.grant"), PathOf("client.grant"), overwrite: true);
+    }
+
+    public async Task StartAsync()
+    {
+        string[] arguments =
+        [
+            Service, "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Debug", $"--HotStuff:KeyFile={KeyFile}",
+            "--HotStuff:Ops:Enabled=false", "--HotStuff:DataDirectory=data", "--HotStuff:ArchiveDirectory=archive",
+            "--HotStuffClient:ClientKeyFile=client.key", "--HotStuffClient:GrantFile=client.grant",
+        ];
+        var earlierLines = _log.Count;
+        _process = TestProcess.Start(new ProcessStartInfo("dotnet", arguments)
+        {
+            UseShellExecute = false,
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        });
+        _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data ?? "");
+        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data ?? "");
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        await Eventually.Holds(() => Listening() is not null || _process.HasExited);
+        Assert.False(_process.HasExited, Log);
+        _address = Listening()!.Split(' ')[^1];
+        _http.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(PathOf("api.token")));
+
+        string? Listening() => _log.Skip(earlierLines).FirstOrDefault(line => line.Contains("Now listening on: ", StringComparison.Ordinal));
+    }
+
+    public void Kill()
+    {
+        _process?.Dispose();
+        _process = null;
+    }
+
+    /// <summary>Sends Ctrl-C, and saves the output of all runs.</summary>
+    public async Task StopAsync()
+    {
+        _process!.Signal(2);
+        await _process.WaitForExitAsync().Soon();
+        Assert.Equal(0, _process.ExitCode);
+        await File.WriteAllTextAsync(PathOf("log"), Log);
+    }
+
+    /// <summary>Repeats the request while the chain or the document is unavailable.</summary>
+    public async Task<string> CallAsync(HttpMethod method, string path, HttpStatusCode expected = HttpStatusCode.OK, object? body = null)
+    {
+        var (status, text) = (expected, "");
+        await Eventually.Holds(
+            async () => ((status, text) = await TryCallAsync(method, path, body)).status != HttpStatusCode.ServiceUnavailable,
+            $"{name}: {method} {path}");
+        Assert.True(status == expected, $"{name}: {method} {path}: {status} {text}");
+        return text;
+    }
+
+    public async Task<(HttpStatusCode Status, string Text)> TryCallAsync(HttpMethod method, string path, object? body = null)
+    {
+        using var request = new HttpRequestMessage(method, $"{_address}/invoices/{path}");
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using var response = await _http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    public Task OnChainAsync(params string[] arguments) => RunAsync([.. arguments, "--genesis", "genesis.json"]);
+
+    public async Task RunAsync(params string[] arguments)
+    {
+        using var process = new SampleProcess(HotStuffProcess.Program, _folder, arguments);
+        (await process.EndAsync()).Succeeded();
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        _http.Dispose();
+    }
+}
