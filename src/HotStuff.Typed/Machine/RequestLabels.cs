@@ -8,6 +8,7 @@ internal sealed class RequestLabels : IRequestLabels
     private const int Unknown = 0;
     private const int Tick = 1;
     private const int Changes = 2;
+    private const int Owners = 3;
 
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> _indexes;
 
@@ -16,8 +17,8 @@ internal sealed class RequestLabels : IRequestLabels
         Service = service;
         var declared = declarations.Handlers.Select(handler => handler.Request.Name).Order(StringComparer.Ordinal);
         // No record can have a name in parentheses.
-        Names = ["(unknown)", "(tick)", "(changes)", .. declared];
-        _indexes = Names.Index().Skip(Changes + 1).ToDictionary(name => name.Item, name => name.Index, StringComparer.Ordinal)
+        Names = ["(unknown)", "(tick)", "(changes)", "(owners)", .. declared];
+        _indexes = Names.Index().Skip(Owners + 1).ToDictionary(name => name.Item, name => name.Index, StringComparer.Ordinal)
             .GetAlternateLookup<ReadOnlySpan<char>>();
     }
 
@@ -29,7 +30,7 @@ internal sealed class RequestLabels : IRequestLabels
 
     public int IndexOf(ReadOnlySpan<byte> request) => Envelope.Read(request) switch
     {
-        { Kind: RequestKind.Invalid } => Unknown,
+        { Kind: RequestKind.Invalid } => OwnersQuery.Is(request) ? Owners : Unknown,
         { Kind: RequestKind.Tick } => Tick,
         { Kind: RequestKind.Changes } => Changes,
         var read => IndexOfCall(read.Body),
