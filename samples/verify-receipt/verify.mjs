@@ -42,6 +42,7 @@ function chainIdOf(genesis) {
     ...genesis.limits.historyQuota === undefined ? [] : [field(Buffer.from(`h${genesis.limits.historyQuota}`))],
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
     ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))],
+    ...genesis.stateMachineVersion > 1 ? [field(Buffer.from(`v${genesis.stateMachineVersion}`))] : [],
     ...owners === undefined ? [] : [field(Buffer.concat([Buffer.from('o'), sha256(Buffer.from(owners))]))],
     ...genesis.stateMachine === undefined ? [] : [field(Buffer.from(`m:${genesis.stateMachine}`))]);
 }

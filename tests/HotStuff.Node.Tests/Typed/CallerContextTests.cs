@@ -100,6 +100,7 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => client.ReadWithReceiptAsync(balance, Token));
         await CallAsync(type, () => client.QueryAsync(balance, Token));
         await CallAsync(type, () => client.TickAsync(Token));
+        await CallAsync(type, () => client.GetOwnersAsync(Token));
         await CallAsync(type, () => FirstOf(client.ChangesAsync(0, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesAfterAsync(default, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesFromAsync(Height.Genesis.Next, Token)));

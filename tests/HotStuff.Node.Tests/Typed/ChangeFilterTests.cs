@@ -76,7 +76,7 @@ public sealed class ChangeFilterTests
     [Fact]
     public void The_example_in_the_manual_is_the_one_that_is_tested()
     {
-        string[] files = ["Support/Accounts.cs", "RightsTests.cs", "ReceiptTests.cs"];
+        string[] files = ["Support/Accounts.cs", "Support/Gifts.cs", "RightsTests.cs", "ReceiptTests.cs"];
         var source = files.SelectMany(file => Checkout.Read($"tests/HotStuff.Node.Tests/Typed/{file}").Split('\n')).Select(line => line.Trim()).ToList();
 
         var pages = Checkout.Read("docs/build/rights.md") + Checkout.Read("docs/build/receipts.md");

@@ -78,9 +78,9 @@ public sealed class VerifyCommandTests
     public async Task Both_verifiers_print_the_same_for_typed_requests()
     {
         using var directory = new TemporaryDirectory();
-        // Both verifiers must derive the same chain id from a list of owners.
+        // Both verifiers must derive the same chain id from a list of owners and a first version.
         var limits = ChainOptions.Default.Limits with { Owners = new([new(new string('a', 64), "alpha", [new string('b', 64)], [new(0)])]) };
-        var (genesis, keys) = KeyGenerator.Create("audit", 1, new() { Limits = limits });
+        var (genesis, keys) = KeyGenerator.Create("audit", 1, new() { Limits = limits, StateMachineVersion = 2 });
         var (genesisFile, receipt) = (directory.File("genesis.json"), directory.File("receipt.json"));
         genesis.Save(genesisFile);
         ReplicaKeyFile.Save(directory.File("replica.key"), keys[0]);
