@@ -93,7 +93,7 @@ public sealed class TelemetryTests
                 "Ring requestReused 1", "RingLater ok 1", "Takings ok 2",
             ],
             Counts().Where(count => count.Value > 0 && count.Key != "(tick) ok").Select(count => $"{count.Key} {count.Value}"));
-        Assert.Equal(6 * 10, Counts().Count);
+        Assert.Equal(7 * 10, Counts().Count);
     }
 
     /// <summary>The series of the replica that runs <see cref="CountedTill"/>. Other tests' replicas publish the same instrument.</summary>
