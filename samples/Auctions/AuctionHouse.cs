@@ -7,7 +7,9 @@ public sealed record PlaceBid(Guid Lot, string Bidder, long Cents) : ICommand<Lo
 public sealed record CloseLot(Guid Lot) : ICommand<Lot>;
 public sealed record GetLot(Guid Lot) : IQuery<Lot>;
 
-public sealed record Lot(Guid Id, string Item, DateTimeOffset End, long Cents, string? Bidder = null, bool IsClosed = false);
+// Seller and Buyer are owners of the chain. They come from Caller, so nobody can act for another. Bidder is the buyer's customer.
+public sealed record Lot(
+    Guid Id, string Item, DateTimeOffset End, long Cents, string? Bidder = null, bool IsClosed = false, string? Seller = null, string? Buyer = null);
 
 public enum Problem { Invalid, NoSuchLot, TooLow, StillOpen, Closed }
 
@@ -18,7 +20,7 @@ public sealed class AuctionHouse : TypedStateMachine
     public Lot Apply(OpenLot open)
     {
         Refuse(open.Item.Length is 0 or > 100 || open.LeastCents < 0 || open.Seconds < 1, Problem.Invalid);
-        var lot = new Lot(NewId(), open.Item, Now.AddSeconds(open.Seconds), open.LeastCents);
+        var lot = new Lot(NewId(), open.Item, Now.AddSeconds(open.Seconds), open.LeastCents, Seller: Caller?.OwnerName);
         Schedule(lot.End, new CloseLot(lot.Id));
         return _lots[lot.Id] = lot;
     }
@@ -28,7 +30,7 @@ public sealed class AuctionHouse : TypedStateMachine
         var lot = Find(bid.Lot);
         Refuse(lot.IsClosed, Problem.Closed);
         Refuse(bid.Cents <= lot.Cents, Problem.TooLow);
-        return _lots[lot.Id] = lot with { Cents = bid.Cents, Bidder = bid.Bidder };
+        return _lots[lot.Id] = lot with { Cents = bid.Cents, Bidder = bid.Bidder, Buyer = Caller?.OwnerName };
     }
 
     public Lot Apply(CloseLot close)

@@ -1,18 +1,13 @@
 using Auctions;
-using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Typed;
 
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 
-// For a first try: the keys of a chain with one replica. "hotstuff keygen" makes those of more.
-if (builder.Environment.IsDevelopment() && !File.Exists("genesis.json"))
-{
-    var (genesis, keys) = KeyGenerator.Create("development", replicas: 1);
-    ReplicaKeyFile.Save("replica.key", keys[0]);
-    genesis.Save("genesis.json");
-}
+// The first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
+if (builder.Environment.IsDevelopment())
+    builder.UseDevelopmentChain(new AuctionHouse());
 
 // A command has at most 64 KiB, so a much larger body is not worth parsing.
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 512 * 1024);
@@ -26,6 +21,7 @@ app.UseRefusals<Problem>(problem => problem switch { Problem.Invalid => 400, Pro
 app.MapPost("/lots", (OpenLot open, RequestId id, TypedClient house) => house.SendAsync(open, id));
 app.MapPost("/bids", (PlaceBid bid, RequestId id, TypedClient house) => house.SendAsync(bid, id));
 app.MapGet("/lots/{lot:guid}", (Guid lot, TypedClient house) => house.ReadAsync(new GetLot(lot)));
+app.MapGet("/owners", (TypedClient house) => house.GetOwnersAsync());
 app.MapChanges("/changes");
 app.MapHealthChecks("/health");
 app.MapOpenApi();

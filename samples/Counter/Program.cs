@@ -1,20 +1,13 @@
 using HotStuff;
-using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Typed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-// For a first try: the keys of a chain with one replica. "hotstuff keygen" makes those of more.
-if (!File.Exists("genesis.json"))
-{
-    var (genesis, keys) = KeyGenerator.Create("counter", replicas: 1);
-    ReplicaKeyFile.Save("replica.key", keys[0]);
-    genesis.Save("genesis.json");
-}
-
 var builder = Host.CreateApplicationBuilder(args);
+// The first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
+builder.UseDevelopmentChain(new Counter());
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddTypedReplica<Counter>();
 builder.Services.AddHostedService<Clicker>();

@@ -4,7 +4,7 @@ using HotStuff.Typed;
 
 namespace Settlement;
 
-// A company is identified by its member id, which outlasts its keys. No command names its sender, so nobody can act for another.
+// Commands take a company's name or id, and rows store the id. No command names its sender, so nobody can act for another.
 public sealed record SetLimit(string Debtor, long Cents) : ICommand<Position>;
 public sealed record Pay(string Payee, long Cents) : ICommand<Payment>;
 [Since(2)] public sealed record DeletePayment(Guid Id) : ICommand<Payment>;
@@ -29,28 +29,29 @@ public sealed class Ledger : TypedStateMachine
 
     public override string StateMachineName => "settlement";
 
-    public override int LatestVersion => 2;
+    public override int LatestVersion => 3;
 
     private string Company => Caller?.Owner ?? throw new InvalidOperationException("the ledger needs a chain with authorities");
 
     public Position Apply(SetLimit limit)
     {
-        Refuse(!IsCounterparty(limit.Debtor) || limit.Cents is < 0 or > MaxCents, Problem.Invalid);
-        return Save(PositionOf(Company, limit.Debtor) with { LimitCents = limit.Cents });
+        var ours = PositionOf(Company, IdOf(limit.Debtor));
+        Refuse(limit.Cents is < 0 or > MaxCents, Problem.Invalid);
+        return Save(ours with { LimitCents = limit.Cents });
     }
 
     public Payment Apply(Pay pay)
     {
-        Refuse(!IsCounterparty(pay.Payee) || pay.Cents is < 1 or > MaxCents, Problem.Invalid);
-        var theirs = PositionOf(pay.Payee, Company);
+        var theirs = PositionOf(IdOf(pay.Payee), Company);
+        Refuse(pay.Cents is < 1 or > MaxCents, Problem.Invalid);
         Refuse(theirs.Cents + pay.Cents > theirs.LimitCents, Problem.OverLimit);
 
-        var ours = PositionOf(Company, pay.Payee);
+        var ours = PositionOf(Company, theirs.Company);
         Save(theirs with { Cents = theirs.Cents + pay.Cents });
         Save(ours with { Cents = ours.Cents - pay.Cents });
 
         // A receipt shows the result, but neither the caller nor the time, so the result has both.
-        var payment = new Payment(NewId(), Now, Company, pay.Payee, pay.Cents);
+        var payment = new Payment(NewId(), Now, Company, theirs.Company, pay.Cents);
         return _payments[payment.Id] = payment;
     }
 
@@ -76,21 +77,29 @@ public sealed class Ledger : TypedStateMachine
 
     protected override ChangeFilter ChangeFilterFor(ClientGrant grant) => new(
         change => change.StartsVersion
-            || change.Caller?.Authority == grant.Owner
+            || change.Caller?.Owner == grant.Owner
             || (change.Is<Pay, Payment>(out _, out var payment) && IsParty(grant, payment))
             || (change.Is<DeletePayment, Payment>(out _, out var deleted) && IsParty(grant, deleted)),
         row => !row.Is<(string Company, string Counterparty), Position>("positions", out var key, out _) || key.Company == grant.Owner);
 
     private static bool IsParty(ClientGrant grant, Payment payment) => payment.Payer == grant.Owner || payment.Payee == grant.Owner;
 
-    private bool IsCounterparty(string key) => key.Length == 64 && key.All(char.IsAsciiHexDigitLower) && key != Company;
+    // Debts can still be settled with a company that has left. Versions 1 and 2 accept anything that looks like an id.
+    private string IdOf(string counterparty)
+    {
+        var member = Version >= 3 ? FindOwner(counterparty) : null;
+        var id = member?.Id ?? counterparty;
+        Refuse(id.Length != 64 || !id.All(char.IsAsciiHexDigitLower) || id == Company, Problem.Invalid);
+        Refuse(Version >= 3 && member is null && !_positions.ContainsKey((Company, id)), Problem.Invalid);
+        return id;
+    }
 
     private Position PositionOf(string company, string counterparty) =>
         _positions.GetValueOrDefault((company, counterparty)) ?? new Position(company, counterparty);
 
     private Position Save(Position position)
     {
-        // Without a bound, one company could fill the state of all replicas with invented counterparties.
+        // In versions 1 and 2, a company could otherwise fill the state of all replicas with invented counterparties.
         var key = (position.Company, position.Counterparty);
         Refuse(!_positions.ContainsKey(key) && _positions.Within(key.Company).Count() >= MaxCounterparties, Problem.TooManyCounterparties);
         return _positions[key] = position;

@@ -40,5 +40,6 @@ api.MapGet("/payments/{id:guid}", (Guid id, TypedClient ledger) => ledger.ReadWi
 api.MapDelete("/payments/{payment:guid}", (Guid payment, RequestId id, TypedClient ledger) =>
     ledger.SendAsync(new DeletePayment(payment), id));
 api.MapGet("/positions", (TypedClient ledger) => ledger.ReadWithReceiptAsync(new GetPositions()));
+api.MapGet("/companies", (TypedClient ledger) => ledger.GetOwnersAsync());
 api.MapChanges("/changes");
 await app.RunAsync();

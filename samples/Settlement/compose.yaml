@@ -1,7 +1,6 @@
 # Four companies found a chain and run the ledger. Each creates its keys in its own volume, and they share only member files.
 #   docker compose up -d --build
 #   docker compose exec alpha cat production/alpha/node/api.token     (for alpha's API at http://127.0.0.1:5001)
-#   docker compose exec alpha cat /public/beta.member.json            (its entry "authority" identifies beta in the ledger)
 #   docker compose down -v
 name: settlement
 

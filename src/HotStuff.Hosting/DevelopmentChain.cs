@@ -51,7 +51,8 @@ public static class DevelopmentChain
             Authorities = new ClientAuthorities([$"{key}"]),
             Owners = new OwnerList([new ListedOwner($"{key}", Owner, [$"{key}"], [new ReplicaId(0)])]),
         };
-        var (genesis, keys) = KeyGenerator.Create("development", replicas: 1, new ChainOptions { Limits = limits });
+        var chain = new ChainOptions { Limits = limits, StateMachineVersion = version };
+        var (genesis, keys) = KeyGenerator.Create("development", replicas: 1, chain);
         ReplicaKeyFile.Save(files.ReplicaKey, keys[0]);
         GrantFile.Save(files.Grant, ClientGrant.Create(
             genesis.ChainId, key.PublicKey.Span, key.PublicKey.Span, "service", ClientRights.Read | ClientRights.Write, scope: "",

@@ -54,6 +54,8 @@ build_ledger() {
     rm -f "$source"/*.cs
     cp samples/Settlement/*.cs src/HotStuff.Host/RuntimeSettings.* "$source"
     cp "$parts/Settlement.proj" "$source/Settlement.csproj"
+    # The sample's own version 3 begins together with the first one that this test adds.
+    edit "$source/Ledger.cs" 's/LatestVersion => 3/LatestVersion => 2/'
     for ((version = 3; version <= $2; version++)); do
       add_version "$source" "$version"
     done

@@ -4,7 +4,7 @@ using HotStuff.Typed;
 
 namespace HotStuff.Benchmarks;
 
-/// <summary>Four replicas of samples/Auctions, started as the README of its template says. HTTP requests go to all four.</summary>
+/// <summary>Four replicas of samples/Auctions, on the default chain of keygen. HTTP requests go to all four.</summary>
 internal sealed class AuctionService(ComparisonOptions options, CancellationToken cancellation) : Contender(cancellation)
 {
     private const int Replicas = 4;

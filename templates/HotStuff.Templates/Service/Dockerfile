@@ -23,7 +23,7 @@ RUN dotnet restore Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAIN
 COPY . .
 RUN dotnet publish Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAINED -c Release --no-restore -o /app
 
-# The command line, for keygen and status. The service's image does not contain it.
+# The command line, for keys and status. The service's image does not contain it.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
 COPY --from=build-tool /tools /tools
 ENV PATH="$PATH:/tools"

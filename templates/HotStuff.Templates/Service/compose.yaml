@@ -1,5 +1,5 @@
-# Four replicas on one machine, with their web APIs on the ports 5100 to 5103 and their metrics on 5080 to 5083: docker compose up --build
-# Operator commands are on the ports 5110 to 5113. Replicas have no restart policy, so that a killed one stays down.
+# The owners alpha, beta, delta and gamma on one machine, with their web APIs on the ports 5100 to 5103: docker compose up --build
+# Metrics are on 5080 to 5083, and operator commands on 5110 to 5113. Replicas have no restart policy, so that a killed one stays down.
 # "docker compose down -v" removes keys and data. In production each replica has a machine of its own.
 
 x-build: &build
@@ -24,9 +24,11 @@ x-replica: &replica
     HOTSTUFF__HTTP__TOKEN_FILE: /keys/http.token
     HOTSTUFF__COMMANDS__HOST: 0.0.0.0
     HOTSTUFF__COMMANDS__TOKEN_FILE: /keys/commands.token
+    HotStuffClient__ClientKeyFile: /keys/client.key
+    HotStuffClient__GrantFile: /keys/client.grant
 
 services:
-  # Generates the keys once, moves each to the volume of its replica, and exits.
+  # Founds the chain once, with each owner's keys in its own volume, and exits. Keep --state-machine-version at your LatestVersion.
   keys:
     build:
       <<: *build
@@ -35,12 +37,22 @@ services:
     entrypoint: ["/bin/sh", "-ec"]
     command:
       - |
-        test -f keys/genesis.json || hotstuff keygen --machine typed --replicas 4 --out keys --hosts replica-0,replica-1,replica-2,replica-3
+        owner() { test -f key-$$1/member.key || hotstuff member create $$2 --host replica-$$1 --authority --out key-$$1; }
+        # Replicas are numbered in the alphabetical order of their owners.
+        owner 0 alpha; owner 1 beta; owner 2 delta; owner 3 gamma
+        test -f keys/genesis.json ||
+          hotstuff member assemble key-?/*.member.json --chain local --machine typed --state-machine-version 1 --out keys/genesis.json
         secret() { test -s $$1 || (umask 077 && head -c 24 /dev/urandom | base64 > $$1); }
         secret keys/http.token
         mkdir -p keys/tokens
         for i in 0 1 2 3; do
-          test ! -f keys/replica-$$i.key || mv keys/replica-$$i.key key-$$i/replica.key
+          if ! test -f key-$$i/replica.key; then
+            hotstuff member check keys/genesis.json --key key-$$i/member.key
+            rm -f key-$$i/client.key
+            hotstuff grant $$(hotstuff client-key key-$$i/client.key | sed -n 's/^public key: //p') --authority key-$$i/authority.key \
+              --name service --rights read,write --until 2999-12-31 --dir keys --out key-$$i/client.grant
+            mv key-$$i/replica-$$i.key key-$$i/replica.key
+          fi
           cp -p keys/genesis.json keys/http.token key-$$i
           secret keys/tokens/replica-$$i.token
           cp -p keys/tokens/replica-$$i.token key-$$i/commands.token

@@ -150,18 +150,25 @@ public sealed partial class PackageTests(PackageFolder folder)
         var hive = await InstallTemplatesAsync("tutorial");
         var start = Directory.CreateDirectory(Path.Combine(folder.UserFolder, "tutorial")).FullName;
         // Base ports end with 0, so the replica's number can follow as the last digit.
+        var port = FreePorts.BasePort();
         var page = Checkout.Read("docs/start/tutorial.md")
-            .Replace("localhost:510", $"localhost:{FreePorts.BasePort() / 10}", StringComparison.Ordinal)
-            .Replace("hotstuff keygen", $"hotstuff keygen --base-port {FreePorts.BasePort()}", StringComparison.Ordinal)
+            .Replace("127.0.0.1:510", $"127.0.0.1:{port / 10}", StringComparison.Ordinal)
+            .Replace("hotstuff up --program", $"hotstuff up --base-port {port} --program", StringComparison.Ordinal)
             .Replace("dotnet new hotstuff-service", $"dotnet new hotstuff-service {hive[0]} '{hive[1]}'", StringComparison.Ordinal);
         var path = folder.ToolFolder + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH");
         // With the variable CI, the template's tests would not write the contract.
         using var terminal = folder.Shell(("PATH", path), ("CI", "")).OpenTerminal();
         await terminal.TypeAsync($"cd '{start}'");
 
-        await Tutorial.FollowAsync(page, terminal);
-
-        Assert.Empty(await terminal.TypeAsync("jobs -r"));
+        try
+        {
+            await Tutorial.FollowAsync(page, terminal);
+        }
+        finally
+        {
+            // The owners' programs would outlive the terminal.
+            await Tool.RunAsync("down", "--dir", Path.Combine(start, "local"));
+        }
     }
 
     [Fact]

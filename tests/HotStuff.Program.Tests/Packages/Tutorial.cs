@@ -69,10 +69,10 @@ internal static partial class Tutorial
     [GeneratedRegex(
         """
         [0-9a-f-]{36}               # a lot's identifier
-        | (?<=id\s)[0-9a-f]{8}      # the chain's identifier
+        | (?<=pid\s)\d+
         | \d{4}-\d\d-\d\dT[^"]+     # a time
         | (?<=Duration:)[^-]+
-        | (?<=127\.0\.0\.1:).*      # a replica's port and status
+        | (?<=\s127\.0\.0\.1:).*    # a replica's port and status
         | \s
         """,
         RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture,

@@ -14,8 +14,8 @@ public sealed class SettlementFaultTests
     public void An_invoice_is_paid_once_although_the_leader_dies()
     {
         using var cluster = ActorCluster.Start(() => new Settlement.Ledger(), new() { Authorities = ["alpha", "beta"] });
-        cluster.As("beta").Send(new SetLimit(TestAuthorities.OwnerOf("alpha"), 100)).WaitForResponse();
-        var pay = new Pay(TestAuthorities.OwnerOf("beta"), 25);
+        cluster.As("beta").Send(new SetLimit("alpha", 100)).WaitForResponse();
+        var pay = new Pay("beta", 25);
 
         cluster.Kill(cluster.Leader);
         var payment = cluster.As("alpha").Send(pay, "invoice-1").WaitForResponse();
@@ -41,8 +41,8 @@ public sealed class SettlementFaultTests
         public async Task RequestAsync(TypedClient client, Random random)
         {
             var (payer, payee) = (Companies[random.Next(3)], Companies[random.Next(3)]);
-            await client.As(payee).SendAsync(new SetLimit(TestAuthorities.OwnerOf(payer), 100));
-            var payment = await client.As(payer).SendAsync(new Pay(TestAuthorities.OwnerOf(payee), random.Next(1, 80)));
+            await client.As(payee).SendAsync(new SetLimit(payer, 100));
+            var payment = await client.As(payer).SendAsync(new Pay(payee, random.Next(1, 80)));
             _confirmed.Add((payee, payment));
         }
 

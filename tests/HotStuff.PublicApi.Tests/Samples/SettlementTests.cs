@@ -84,6 +84,23 @@ public sealed class SettlementTests
     }
 
     [Fact]
+    public async Task From_version_3_counterparties_have_names_and_must_be_members_or_have_a_position()
+    {
+        var (alpha, beta, former) = (As("alpha"), As("beta"), $"{1:x64}");
+        _chain.Version = 2;
+        await beta.SendAsync(new SetLimit(former, 100));
+        await RefusedAsync(Problem.Invalid, beta.SendAsync(new SetLimit("alpha", 100)));
+
+        _chain.Version = 3;
+        await beta.SendAsync(new SetLimit("alpha", 100));
+        await beta.SendAsync(new SetLimit(former, 0));
+
+        Assert.Equal(Beta, (await alpha.SendAsync(new Pay("beta", 25))).Payee);
+        foreach (var debtor in (string[])["alpha", "omega", former])
+            await RefusedAsync(Problem.Invalid, alpha.SendAsync(new SetLimit(debtor, 1)));
+    }
+
+    [Fact]
     public async Task A_company_cannot_fill_the_state_with_invented_counterparties()
     {
         for (var i = 0; i < 100; i++)

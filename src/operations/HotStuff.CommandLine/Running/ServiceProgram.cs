@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>A service's own program, in a process of its own. With a plan, it runs its state machine without starting its replica.</summary>
+/// <summary>A service's own program, in a separate process. With a plan, it runs its state machine without starting its replica.</summary>
 internal sealed class ServiceProgram
 {
     private const int MaxLines = 1000;

@@ -93,7 +93,7 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
             Authorities = new ClientAuthorities(members.Select(member => member.Authority!)),
             StateMachine = machine.Name,
         };
-        return ChainOffer.Assemble(source, members, Chain, spec.Protocol, spec.Leaders, withQuotas(limits));
+        return ChainOffer.Assemble(source, members, Chain, spec.Protocol, spec.Leaders, withQuotas(limits), machine.LatestVersion);
     }
 
     private void Provision(OwnerFolder folder, MemberKey key, Genesis genesis, Validator seat)

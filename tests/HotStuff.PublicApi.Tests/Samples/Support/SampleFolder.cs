@@ -21,9 +21,9 @@ internal sealed class SampleFolder(string sample) : IDisposable
     /// listens.
     /// </summary>
     /// <returns>How the sample ended.</returns>
-    public async Task<ProcessResult> MakeKeysAsync()
+    public async Task<ProcessResult> MakeKeysAsync(params string[] arguments)
     {
-        using var refused = Start("--HotStuff:Durability=none");
+        using var refused = Start(["--HotStuff:Durability=none", .. arguments]);
         var result = await refused.EndAsync();
 
         var file = _directory.File("genesis.json");
