@@ -39,8 +39,9 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         return next switch
         {
             LifeEvent.Protocol or LifeEvent.Limits when world.Plan.KeepsTerms => RepeatTermsAsync(),
-            // New shares of a threshold key would need a key ceremony.
-            LifeEvent.KeyRotation or LifeEvent.Admission or LifeEvent.Replacement when !Current.Commitments.IsEmpty => RepeatTermsAsync(),
+            // The simulated operator creates only independent keys, and a threshold key would need a key ceremony.
+            LifeEvent.KeyRotation or LifeEvent.Admission or LifeEvent.Replacement or LifeEvent.Observers
+                when !Current.Commitments.IsEmpty => RepeatTermsAsync(),
             LifeEvent.Protocol => ChangeProtocolAsync(),
             LifeEvent.Limits => ChangeLimitsAsync(),
             LifeEvent.KeyRotation => RenewKeysAsync(PickValidator()),
