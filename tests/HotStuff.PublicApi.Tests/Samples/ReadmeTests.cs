@@ -32,7 +32,7 @@ public sealed partial class ReadmeTests
 
     [Theory]
     [InlineData(0, "Auctions/ViewChangeTests.cs")]
-    [InlineData(1, "LiarTests.cs")]
+    [InlineData(2, "LiarTests.cs")]
     public void The_scenarios_of_the_manual_are_the_ones_that_these_tests_run(int block, string file) => Assert.EndsWith(
         Code().Matches(Checkout.Read("docs/start/testkit.md"))[block].Groups["code"].Value,
         Checkout.Read($"tests/HotStuff.PublicApi.Tests/Samples/{file}"),
