@@ -149,7 +149,8 @@ public sealed class PrivateValueTests : IDisposable
     [Fact]
     public void Expired_values_leave_no_bytes_between_the_remaining_ones()
     {
-        var (random, kept) = (new Random(1), Marker.New());
+        // Without the padding, SQLite leaves a stale copy with this seed.
+        var (random, kept) = (new Random(2), Marker.New());
         for (var i = 0; i < 200; i++)
         {
             var days = random.Next(10);
