@@ -7,10 +7,11 @@ namespace Invoices;
 public sealed record SendInvoice(Guid Id, string Payer, long Cents, string Reference, string Commitment, DateTimeOffset EraseAt)
     : ICommand<InvoiceStatus>;
 public sealed record PayInvoice(string Sender, Guid Id) : ICommand<Invoice>;
+public sealed record DeclineInvoice(string Sender, Guid Id) : ICommand<Invoice>;
 public sealed record GetInvoice(string Sender, Guid Id) : IQuery<InvoiceStatus>;
 public sealed record ListUnpaid(string? Cursor = null) : IQuery<TablePage<Invoice>>;
 
-public sealed record Invoice(ValueKey Key, string Payer, long Cents, string Reference, bool IsPaid = false);
+public sealed record Invoice(ValueKey Key, string Payer, long Cents, string Reference, bool IsPaid = false, bool IsDeclined = false);
 public sealed record InvoiceStatus(Invoice Invoice, ValueRow Document);
 
 public enum InvoiceProblem { NotDelivered }
@@ -18,7 +19,8 @@ public enum InvoiceProblem { NotDelivered }
 /// <summary>Members send each other invoices, whose documents only the sender and the payer hold.</summary>
 public sealed class InvoiceBook : ValueRules
 {
-    private static readonly TableIndex<string, Invoice> Unpaid = new("unpaid", invoice => invoice.IsPaid ? null : invoice.Payer);
+    private static readonly TableIndex<string, Invoice> Unpaid =
+        new("unpaid", invoice => invoice.IsPaid || invoice.IsDeclined ? null : invoice.Payer);
     private readonly Table<ValueKey, Invoice> _invoices = new("invoices", Unpaid);
 
     public override string StateMachineName => "invoices";
@@ -43,9 +45,16 @@ public sealed class InvoiceBook : ValueRules
         return _invoices[invoice.Key] = invoice with { IsPaid = true };
     }
 
+    public Invoice Apply(DeclineInvoice decline)
+    {
+        var (invoice, document) = Query(new GetInvoice(decline.Sender, decline.Id));
+        Decline(document);
+        return _invoices[invoice.Key] = invoice with { IsDeclined = true };
+    }
+
     public InvoiceStatus Query(GetInvoice get)
     {
-        var document = RowOf(new ValueKey(FindOwner(get.Sender)?.Id ?? get.Sender, get.Id));
+        var document = RowOf(new ValueKey(FindChainOwner(get.Sender)?.Id ?? get.Sender, get.Id));
         return new InvoiceStatus(_invoices[document.Key], document);
     }
 

@@ -19,8 +19,11 @@ app.UseValueProblems();
 app.MapHealthChecks("/health");
 
 // Whoever calls this API acts as the member, so it needs a token from the member's private folder.
-if (!File.Exists("api.token"))
+var isNew = !File.Exists("api.token");
+if (isNew)
     await File.WriteAllTextAsync("api.token", RandomNumberGenerator.GetHexString(64, lowercase: true));
+if (!OperatingSystem.IsWindows() && isNew)
+    File.SetUnixFileMode("api.token", UnixFileMode.UserRead | UnixFileMode.UserWrite);
 var authorization = Encoding.UTF8.GetBytes($"Bearer {(await File.ReadAllTextAsync("api.token")).Trim()}");
 var api = app.MapGroup("/invoices").AddEndpointFilter(async (call, next) =>
     CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes($"{call.HttpContext.Request.Headers.Authorization}"), authorization)
@@ -34,9 +37,10 @@ api.MapDelete("/{id:guid}/document", (Guid id, ValueClient values, CancellationT
 api.MapGet("", (string? cursor, TypedClient book) => book.ReadAsync(new ListUnpaid(cursor)));
 api.MapGet("/{sender}/{id:guid}", (string sender, Guid id, TypedClient book) => book.ReadAsync(new GetInvoice(sender, id)));
 api.MapPost("/{sender}/{id:guid}/payment", (string sender, Guid id, TypedClient book) => book.SendAsync(new PayInvoice(sender, id)));
+api.MapDelete("/{sender}/{id:guid}", (string sender, Guid id, TypedClient book) => book.SendAsync(new DeclineInvoice(sender, id)));
 api.MapGet("/{sender}/{id:guid}/document", async (string sender, Guid id, ValueClient values, TypedClient book) =>
 {
-    var copy = values.Open((await book.ReadAsync(new GetInvoice(sender, id))).Document);
+    var copy = await values.OpenAsync((await book.ReadAsync(new GetInvoice(sender, id))).Document);
     return new { Document = Encoding.UTF8.GetString(copy.Value), Salt = Convert.ToBase64String(copy.Salt) };
 });
 await app.RunAsync();

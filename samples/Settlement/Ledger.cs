@@ -87,7 +87,7 @@ public sealed class Ledger : TypedStateMachine
     // Debts can still be settled with a company that has left. Versions 1 and 2 accept anything that looks like an id.
     private string IdOf(string counterparty)
     {
-        var member = Version >= 3 ? FindOwner(counterparty) : null;
+        var member = Version >= 3 ? FindChainOwner(counterparty) : null;
         var id = member?.Id ?? counterparty;
         Refuse(id.Length != 64 || !id.All(char.IsAsciiHexDigitLower) || id == Company, Problem.Invalid);
         Refuse(Version >= 3 && member is null && !_positions.ContainsKey((Company, id)), Problem.Invalid);

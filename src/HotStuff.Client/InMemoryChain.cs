@@ -49,10 +49,10 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         return table;
     }
 
-    /// <summary>Lists an owner, unless it is listed already, or no real chain would allow the name.</summary>
+    /// <summary>Lists an owner, unless it is listed already.</summary>
     public void NameOwner(string id, string name)
     {
-        if (ListedOwner.IsName(name) && Owners.Of(id) is null)
+        if (Owners.Of(id) is null)
             Owners = Owners.With(new ListedOwner(id, name, [id], []));
     }
 

@@ -43,7 +43,7 @@ public readonly record struct CommandContext
     public DateTimeOffset? Time { get; init; }
 
     /// <summary>The owners that have an authority in the current epoch, sorted by name; empty on chains without authorities.</summary>
-    public IReadOnlyList<ChainOwner> Owners => (EpochOwners ?? EpochOwners.None).Current;
+    public IReadOnlyList<ChainOwner> ListOwners() => (EpochOwners ?? EpochOwners.None).Current;
 
     internal EpochOwners? EpochOwners { get; init; }
 

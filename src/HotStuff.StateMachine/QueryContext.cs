@@ -8,8 +8,8 @@ public readonly record struct QueryContext
     /// <summary>The client's rights on chains with authorities; otherwise null.</summary>
     public ClientGrant? Grant { get; init; }
 
-    /// <inheritdoc cref="CommandContext.Owners"/>
-    public IReadOnlyList<ChainOwner> Owners => (EpochOwners ?? EpochOwners.None).Current;
+    /// <inheritdoc cref="CommandContext.ListOwners"/>
+    public IReadOnlyList<ChainOwner> ListOwners() => (EpochOwners ?? EpochOwners.None).Current;
 
     internal EpochOwners? EpochOwners { get; init; }
 

@@ -25,7 +25,7 @@ public static class TestAuthorities
         ArgumentNullException.ThrowIfNull(chain);
         lock (chain.Chain.Lock)
         {
-            chain.Chain.NameOwner(OwnerOf(authority), authority);
+            chain.Chain.NameOwner(OwnerOf(authority), TestOwners.EntryOf(authority).Name);
             chain.Chain.ReplaceAuthority(OwnerOf(authority), replacements => PublicKeyOf(authority, replacements));
         }
     }
@@ -48,7 +48,7 @@ public static class TestAuthorities
         ArgumentNullException.ThrowIfNull(chain);
         var client = SHA256.HashData(Encoding.UTF8.GetBytes($"{authority}\n{name}"));
         lock (chain.Chain.Lock)
-            chain.Chain.NameOwner(OwnerOf(authority), authority);
+            chain.Chain.NameOwner(OwnerOf(authority), TestOwners.EntryOf(authority).Name);
         return chain.As(Grant(default, authority, client, name, rights, scope, expiry, chain.Chain.Owners));
     }
 

@@ -24,7 +24,7 @@ internal static class TestOwners
             : throw new ArgumentException($"Add '{authority}' to {optionsType}.Authorities.", nameof(authority));
 
     /// <summary>An authority may have any name, so one that no chain can list is replaced.</summary>
-    private static ListedOwner EntryOf(string authority)
+    public static ListedOwner EntryOf(string authority)
     {
         var id = TestAuthorities.OwnerOf(authority);
         return new ListedOwner(id, ListedOwner.IsName(authority) ? authority : $"owner-{id[..16]}", [id], []);

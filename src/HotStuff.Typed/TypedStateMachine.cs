@@ -127,7 +127,7 @@ public abstract partial class TypedStateMachine
     /// <remarks>
     /// Timers, migrations and <see cref="Begin"/> see them too. The list is empty on chains without authorities.
     /// </remarks>
-    protected IReadOnlyList<ChainOwner> Owners => _owners.Current;
+    protected IReadOnlyList<ChainOwner> ChainOwners => _owners.Current;
 
     /// <summary>
     /// The limit of the responses that are stored for retries, from typed format 2: 1 GiB by default. It is part of the rules, so the value
@@ -195,8 +195,8 @@ public abstract partial class TypedStateMachine
             throw new Refusal(code.ToString()) { Detail = message[..Math.Min(message.Length, MaxDetailLength)] };
     }
 
-    /// <summary>Finds one of the <see cref="Owners"/> by its exact name or id; null if it is not a member, or has left.</summary>
-    protected ChainOwner? FindOwner(string nameOrId)
+    /// <summary>Finds one of the <see cref="ChainOwners"/> by its exact name or id; null if it is not a member, or has left.</summary>
+    protected ChainOwner? FindChainOwner(string nameOrId)
     {
         ArgumentNullException.ThrowIfNull(nameOrId);
         return _owners.Find(nameOrId);

@@ -42,13 +42,17 @@ public sealed class ValueClient(TypedClient chain, ValueStore store) : IDisposab
     }
 
     /// <summary>Returns this member's verified copy. Get the row with <c>ReadAsync</c>, so that it shows every erasure.</summary>
-    public SaltedValue Open(ValueRow row)
+    public async Task<SaltedValue> OpenAsync(ValueRow row, CancellationToken cancellation = default)
     {
         if (row.IsErased)
             throw Erased(row.Key);
-        return store.Read(row.Key, row.Commitment) is { } copy && copy.Matches(row)
-            ? copy
-            : throw new ValueException(ValueProblem.NoCopy, $"the value {row.Key.Id} has not arrived, or this member's copy is damaged");
+        var copy = store.Read(row.Key, row.Commitment);
+        if (copy?.Matches(row) == true)
+            return copy;
+        // The reconciler fetches a missing copy again. The sender has nobody to fetch from.
+        if (copy is not null && await KeyOfAsync(row.Key.Id, cancellation) != row.Key)
+            store.Delete(row.Key);
+        throw new ValueException(ValueProblem.NoCopy, $"the value {row.Key.Id} has not arrived, or this member's copy is damaged");
     }
 
     /// <summary>Erases a value that this member has sent. The readers delete their copies in the background.</summary>

@@ -40,19 +40,15 @@ public abstract class ValueRules : TypedStateMachine
     {
         var row = RowOf(confirm.Key);
         Refuse(!row.IsErased, ValueProblem.Invalid);
-        var pair = new Pair(Member, row.Key.Sender);
-        if (!_held.Remove((pair, row.Key.Id)))
-            return;
-        _inboxes[pair] = _inboxes[pair] with { Count = _inboxes[pair].Count - 1 };
-        _values[row.Key] = row with { Holders = row.Holders.Remove(Member) };
+        Release(row);
     }
 
     public PeerList Query(GetPeers get)
     {
         // A former member has no contact, but its values must still be erased.
         var peers =
-            from id in Owners.Select(owner => owner.Id).Union(_inboxes.Within(Member).Select(inbox => inbox.Key.Sender))
-            select new Peer(id, FindOwner(id)?.Name ?? id, ContactOf(id), _inboxes.GetValueOrDefault(new Pair(Member, id))?.Revision);
+            from id in ChainOwners.Select(owner => owner.Id).Union(_inboxes.Within(Member).Select(inbox => inbox.Key.Sender))
+            select new Peer(id, FindChainOwner(id)?.Name ?? id, ContactOf(id), _inboxes.GetValueOrDefault(new Pair(Member, id))?.Revision);
         return new PeerList(Member, [.. peers]);
     }
 
@@ -99,6 +95,13 @@ public abstract class ValueRules : TypedStateMachine
         return _values[key] = row;
     }
 
+    /// <summary>Removes the caller from the readers, so that its host deletes its copy. It works without the sender.</summary>
+    protected void Decline(ValueRow row)
+    {
+        Refuse(!row.Readers.Contains(Member), ValueProblem.NotEntitled);
+        Release(row with { Readers = row.Readers.Remove(Member) });
+    }
+
     /// <summary>The row of a value that the caller has sent or may read.</summary>
     protected ValueRow RowOf(ValueKey key)
     {
@@ -111,13 +114,21 @@ public abstract class ValueRules : TypedStateMachine
 
     private static IEnumerable<Pair> PairsOf(ValueRow row) => row.Holders.Select(holder => new Pair(holder, row.Key.Sender));
 
-    private Contact? ContactOf(string id) => FindOwner(id) is null ? null : _contacts.GetValueOrDefault(id);
+    private Contact? ContactOf(string id) => FindChainOwner(id) is null ? null : _contacts.GetValueOrDefault(id);
 
     private string IdOfReader(string? reader)
     {
-        var owner = FindOwner(reader ?? "");
+        var owner = FindChainOwner(reader ?? "");
         Refuse(owner is null || owner.Id == Member, ValueProblem.Invalid, $"'{reader}' is not another member");
         return owner.Id;
+    }
+
+    private void Release(ValueRow row)
+    {
+        var pair = new Pair(Member, row.Key.Sender);
+        if (_held.Remove((pair, row.Key.Id)))
+            _inboxes[pair] = new Inbox(_inboxes[pair].Count - 1, NewId());
+        _values[row.Key] = row with { Holders = row.Holders.Remove(Member) };
     }
 
     private void Erase(ValueRow row)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text;
+using System.Text.Json.Serialization;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
@@ -40,6 +41,7 @@ public sealed record ClientGrant
 
     /// <summary>The name under which the chain lists the <see cref="Owner"/>, such as <c>alpha</c>. No other member can have it.</summary>
     /// <remarks>It equals <see cref="Owner"/> until the chain lists a name, and outside a state machine.</remarks>
+    [JsonIgnore]
     public string OwnerName { get => field ?? Owner; private init; }
 
     /// <summary>The client's name. Any authority can issue any name, so it identifies a client only with <see cref="Owner"/>.</summary>
@@ -169,6 +171,10 @@ public sealed record ClientGrant
 
     /// <inheritdoc/>
     public override int GetHashCode() => Digest.GetHashCode();
+
+    /// <summary>Rules may store this text, so it never gets further members.</summary>
+    public override string ToString() => $"ClientGrant {{ Owner = {Owner}, Name = {Name}, Rights = {Rights}, Scope = {Scope}, "
+        + $"Expiry = {Expiry}, ClientKey = {ClientKey}, Authority = {Authority}, Encoded = {Encoded} }}";
 }
 
 /// <summary>Verifies a signature with an Ed25519 public key. It must not throw for any input.</summary>

@@ -102,6 +102,9 @@ public sealed record ChangeCaller(string Authority, string Name)
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Authority, Name);
+
+    /// <inheritdoc cref="ClientGrant.ToString"/>
+    public override string ToString() => $"ChangeCaller {{ Authority = {Authority}, Name = {Name} }}";
 }
 
 /// <summary>

@@ -136,7 +136,7 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
         public override int LatestVersion => 2;
 
         public string Apply(Describe describe) =>
-            $"{Caller!.OwnerName} of {string.Join(',', Owners.Select(owner => owner.Name))} in version {Version}";
+            $"{Caller!.OwnerName} of {string.Join(',', ChainOwners.Select(owner => owner.Name))} in version {Version}";
 
         public int Apply(SetTimer set)
         {

@@ -37,6 +37,20 @@ public sealed class OwnerNameTests : IDisposable
     }
 
     [Fact]
+    public void The_texts_of_callers_stay_as_released_because_rules_may_have_stored_them()
+    {
+        var expiry = DateTimeOffset.UnixEpoch.AddDays(1);
+        var grant = ClientGrant.Create(default, new byte[32], new byte[32], "n", ClientRights.Read, "s", expiry, _ => new Signature(new byte[64]));
+        const string Bytes = "System.ReadOnlyMemory<Byte>";
+
+        Assert.Equal(
+            $"QueryContext {{ Grant = ClientGrant {{ Owner = {grant.Owner}, Name = n, Rights = Read, Scope = s, Expiry = {expiry}, "
+            + $"ClientKey = {Bytes}[32], Authority = {Bytes}[32], Encoded = {Bytes}[{grant.Encoded.Length}] }} }}",
+            $"{new QueryContext { Grant = grant }}");
+        Assert.Equal("ChangeCaller { Authority = a, Name = n }", $"{new ChangeCaller("a", "n")}");
+    }
+
+    [Fact]
     public void An_owner_that_has_left_is_no_member_for_commands_timers_and_migrations_also_in_a_replay()
     {
         Found(Both);

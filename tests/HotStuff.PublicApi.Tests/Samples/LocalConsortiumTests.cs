@@ -47,6 +47,9 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
         Assert.StartsWith("solo started, pid ", (await UpAsync("--program", executable, "--owners", "solo")).Succeeded(), StringComparison.Ordinal);
         (await DownAsync()).Succeeded();
 
+        await using (File.Open($"{Local}/up.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None))
+            Assert.Contains("another up may be starting", (await UpAsync()).FailedWith(1), StringComparison.Ordinal);
+
         await File.AppendAllTextAsync($"{Local}/solo/node/replica.conf", "hotstuff.durability = none\n");
 
         Assert.Matches("solo: the program exited with code 2: cannot start: .*'none'", (await UpAsync()).FailedWith(1));

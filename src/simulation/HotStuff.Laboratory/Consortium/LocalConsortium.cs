@@ -31,6 +31,7 @@ internal sealed class LocalConsortium : IDisposable
     /// </summary>
     public async Task StartAsync(TimeSpan bound, CancellationToken cancellationToken)
     {
+        await using var starting = LockStart();
         var program = new ServiceProgram(await File.ReadAllTextAsync(Path.Combine(_directory.Root, ProgramFile), cancellationToken));
         var (polling, committee) = (new Polling(bound, cancellationToken), Genesis.Committee);
         try
@@ -68,5 +69,18 @@ internal sealed class LocalConsortium : IDisposable
     {
         foreach (var owner in Owners)
             owner.Dispose();
+    }
+
+    // A second start would overwrite the process ids of the first, whose programs could then not be stopped.
+    private FileStream LockStart()
+    {
+        try
+        {
+            return PrivateFiles.Open(Path.Combine(_directory.Root, "up.lock"), FileMode.OpenOrCreate, FileShare.None);
+        }
+        catch (IOException problem)
+        {
+            throw new ProblemException($"another up may be starting this chain: {problem.Message}", problem);
+        }
     }
 }

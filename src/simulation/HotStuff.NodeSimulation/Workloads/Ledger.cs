@@ -148,7 +148,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     protected Posting Post(Kind kind, long id, int account, long amount, long reminder = 0)
     {
-        Require(Caller is null || FindOwner(Caller.OwnerName)?.Id == Caller.Owner);
+        Require(Caller is null || FindChainOwner(Caller.OwnerName)?.Id == Caller.Owner);
         var balance = _balances[("bank", account)] = _balances.GetValueOrDefault(("bank", account)) + amount;
         var number = _postings.Count + 1;
         return _postings[number] = new Posting(number, kind, id, account, amount, balance, Now, reminder, Note: "", Tag: null);

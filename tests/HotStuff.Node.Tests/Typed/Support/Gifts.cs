@@ -28,11 +28,11 @@ public sealed class Gifts : TypedStateMachine
     // One row in a block.
     internal override int StepBytes => 1;
 
-    private string Names => string.Join(' ', Owners.Select(owner => owner.Name));
+    private string Names => string.Join(' ', ChainOwners.Select(owner => owner.Name));
 
     public string Apply(Give give)
     {
-        var receiver = FindOwner(give.To);
+        var receiver = FindChainOwner(give.To);
         Refuse(receiver is null, GiftProblem.NoMember);
         _received[receiver.Id] = _received.GetValueOrDefault(receiver.Id) + 1;
         return $"from {Caller!.OwnerName} to {receiver.Name}";
@@ -48,16 +48,16 @@ public sealed class Gifts : TypedStateMachine
 
     protected override void Begin(int version)
     {
-        _censuses[version == 1 ? "first" : "second"] = Owners.Count > 0 ? Names : throw new InvalidOperationException("no owners");
-        foreach (var owner in Owners)
+        _censuses[version == 1 ? "first" : "second"] = ChainOwners.Count > 0 ? Names : throw new InvalidOperationException("no owners");
+        foreach (var owner in ChainOwners)
             _received[owner.Id] = 0;
     }
 
     protected override IReadOnlyList<TableMigration> MigrationsTo(int version) =>
         [_received.ForEachRow((_, _) => _censuses["migration"] = Names)];
 
-    protected override string? WhyDenied(ClientGrant grant, object request) => FindOwner(grant.OwnerName) is null ? "no member" : null;
+    protected override string? WhyDenied(ClientGrant grant, object request) => FindChainOwner(grant.OwnerName) is null ? "no member" : null;
 
     protected override ChangeFilter ChangeFilterFor(ClientGrant grant) =>
-        new(change => change.Is<Give>(out var give) && FindOwner(give.To)?.Id == grant.Owner, _ => true);
+        new(change => change.Is<Give>(out var give) && FindChainOwner(give.To)?.Id == grant.Owner, _ => true);
 }

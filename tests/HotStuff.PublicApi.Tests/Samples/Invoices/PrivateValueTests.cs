@@ -123,6 +123,36 @@ public sealed class PrivateValueTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_payer_can_decline_an_invoice_which_deletes_its_copy_without_the_sender()
+    {
+        Store();
+        await _chain.Alpha.SendAsync(_chain.ToBeta(Id, Value.CommitmentFor(Key)));
+        foreach (var other in new[] { _chain.Alpha, _chain.Gamma })
+            await Assert.ThrowsAsync<RefusedException>(() => other.SendAsync(new Invoices.DeclineInvoice("alpha", Id)));
+
+        await _chain.Beta.SendAsync(new Invoices.DeclineInvoice("alpha", Id));
+        await ReconcileAsync(_chain.Beta);
+
+        Assert.False(HoldsSecret);
+        Assert.Empty((await _chain.Beta.ReadAsync(new Invoices.ListUnpaid())).Items);
+        Assert.Equal(Key.Sender, Assert.Single((await _chain.RowAsync(Id)).Holders));
+    }
+
+    [Fact]
+    public async Task A_reader_fetches_a_damaged_copy_again()
+    {
+        await using var server = await OfferAsync(Value, http => http.Response.Body.WriteAsync(Value.Bytes).AsTask());
+        _store.Add(new StoredValue(Key, Value.CommitmentFor(Key), _chain.EraseAt), SaltedValue.Create("damaged"u8));
+        using var values = new ValueClient(_chain.Beta, _store);
+        var row = await _chain.RowAsync(Id);
+        await Assert.ThrowsAsync<ValueException>(() => values.OpenAsync(row));
+
+        await ReconcileAsync(_chain.Beta);
+
+        Assert.Equal(Value.Bytes, (await values.OpenAsync(row)).Bytes);
+    }
+
+    [Fact]
     public async Task A_refused_value_is_deleted_and_one_without_a_result_stays_until_it_is_erased()
     {
         using var values = new ValueClient(_chain.Alpha, _store);
