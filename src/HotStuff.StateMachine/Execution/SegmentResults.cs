@@ -37,7 +37,7 @@ public sealed class SegmentResults
         Client = client;
         FirstSequence = firstSequence;
         Count = count;
-        Encoded = Deterministic = encoded;
+        Encoded = encoded;
         Execution = execution;
     }
 
@@ -60,7 +60,11 @@ public sealed class SegmentResults
     public Execution? Execution { get; }
 
     /// <summary>The results that all replicas must agree on: <see cref="Encoded"/>, without the reads that are not kept.</summary>
-    internal ReadOnlyMemory<byte> Deterministic { get; private init; }
+    internal ReadOnlyMemory<byte> Deterministic
+    {
+        get => field.IsEmpty ? Encoded : field;
+        private init => field = value.Equals(Encoded) ? default : value;
+    }
 
     /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
     internal CommandSegment? MarkedBatch { get; private init; }
