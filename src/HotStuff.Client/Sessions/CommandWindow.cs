@@ -244,7 +244,7 @@ internal sealed class CommandWindow(int capacity, int needed)
         }
 
         // If a replica has sent a result and later says that it has forgotten it, the result still counts while the caller waits. After
-        // that, a read with differing results must not stay in the window for ever.
+        // that, a read with differing results must not stay in the window permanently.
         if (answer.Status == CommandStatus.ResultForgotten && slot.IsAwaited && HasResultOf(ref slot, replica, sequence))
             return false;
         if (slot.Votes > 0 || slot.HasRivals)

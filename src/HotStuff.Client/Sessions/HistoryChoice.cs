@@ -52,7 +52,7 @@ internal sealed class HistoryChoice(
 
     private bool Accepts(End end)
     {
-        // Keys that the later epochs have retired must not hold the client back.
+        // Keys that the later epochs have retired must not delay the client.
         var (proven, latest) = (end.Longest, end.Longest.Latest.Validators);
         var against = validators.All.Count(link => Contradicts(link) && latest.Any(link.IsTo));
         if (end.IsSalvage ? end.Witnesses >= Committee.OneHonest : against == 0 || end.Witnesses >= Committee.Quorum)

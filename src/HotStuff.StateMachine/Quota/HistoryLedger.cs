@@ -43,7 +43,7 @@ internal sealed record HistoryLedger(long Quota)
 
     public HistoryLedger Charge(string owner, long bytes, DateTimeOffset now)
     {
-        // Former members must not stay for ever.
+        // Former members must not stay permanently.
         var kept = Members.Count < ClientAuthorities.MaxKeys || Members.ContainsKey(owner)
             ? Members
             : Members.RemoveRange(Members.Keys.Where(other => UsedBy(other, now) == 0));
