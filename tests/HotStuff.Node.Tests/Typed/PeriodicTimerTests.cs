@@ -1,6 +1,6 @@
 namespace HotStuff.Typed.Tests;
 
-/// <summary>The periodic timer of docs/build/services.md.</summary>
+/// <summary>The periodic timer of docs/build/tables-and-timers.md.</summary>
 public sealed class PeriodicTimerTests
 {
     [Fact]

@@ -128,7 +128,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         var shell = folder.Shell();
         var hive = await InstallTemplatesAsync(kind);
         await shell.RunAsync("dotnet", ["new", "hotstuff-statemachine", "-o", name, .. options, .. hive]);
-        // docs/build/embedding.md extends the template with these files.
+        // A reader of docs/build/embedding.md may copy these files into the template.
         foreach (var file in (string[])["Commands.cs", "Ledger.cs", "LedgerSnapshot.cs", "BankClient.cs"])
             File.Copy(Path.Combine(Checkout.Root, "samples/Bank", file), Path.Combine(folder.UserFolder, name, file));
         await shell.RunAsync("dotnet", "build", name);

@@ -5,7 +5,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Repository.Tests;
 
-/// <summary>docs/build/embedding.md agrees with the samples and the libraries.</summary>
+/// <summary>The pages on services, hosts and clients agree with the samples and the libraries.</summary>
 public sealed partial class EmbeddingPageTests
 {
     private static readonly string Docs = Path.Combine(Checkout.Root, "docs", "build");
@@ -31,7 +31,7 @@ public sealed partial class EmbeddingPageTests
     public void Every_failure_of_a_client_is_explained() =>
         Assert.All(
             Enum.GetNames<ClientFailure>().Except([nameof(ClientFailure.None)], StringComparer.Ordinal),
-            failure => Assert.Matches($@"(?m)^\|[^|]*`{failure}`", Page));
+            failure => Assert.Matches($@"(?m)^\|[^|]*`{failure}`", Checkout.Read("docs/build/clients.md")));
 
     [Fact]
     public void Every_key_in_the_configuration_of_a_replica_is_a_setting()
