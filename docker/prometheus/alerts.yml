@@ -159,7 +159,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The clock of {{ $labels.instance }} differs from those of the others by {{ $value }} s. The replica counts as faulty.
-          manual: docs/operate/operations.md#clocks
+          manual: docs/operate/settings.md#clocks
 
       - alert: HotStuffLeadersFail
         expr: max by (job) (rate(hotstuff_views_entered_total{reason="timeoutCertificate"}[5m])) > 0.1
@@ -187,7 +187,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A certificate of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
-          manual: docs/operate/operations.md#change-certificates-and-tokens
+          manual: docs/operate/operations.md#renew-certificates-and-grants
 
       - alert: HotStuffGrantEnds
         expr: hotstuff_expiry_timestamp_seconds{of=~".+Grant"} - time() < 21 * 86400
@@ -195,7 +195,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A grant of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
-          manual: docs/deploy/production.md#renew-certificates-and-grants
+          manual: docs/operate/operations.md#renew-certificates-and-grants
 
       - alert: HotStuffStorageQuota
         expr: max by (job, member) (hotstuff_storage_used_bytes / ignoring (member) group_left hotstuff_storage_quota_bytes) > 0.8
