@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/operate/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
-# Then programs.sh runs the programs of each release against this build.
+#
+# Usage: tests/released/run.sh [COMMIT...]. Without arguments, it tries every release, and then runs service.sh and programs.sh.
 #
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
 # and BASE_PORT=N sets the first of the 500 ports.
@@ -32,9 +33,10 @@ stop() {
   wait "${pids[$1]}" || fail "replica $1 did not stop cleanly"
   unset "pids[$1]"
 }
+is_ready() { curl -fs "http://127.0.0.1:$((port + 300 + $1))/readyz" > /dev/null; }
 wait_for() {
   local end=$((SECONDS + 60))
-  until curl -fs "http://127.0.0.1:$((port + 300 + $1))/readyz" > /dev/null; do
+  until is_ready "$1"; do
     [ "$SECONDS" -lt "$end" ] || { tail -n 20 "$chain/replica-$1.log" >&2; fail "replica $1 is not ready"; }
     # A replica that restarts without its data waits for new views, and an idle cluster starts none.
     "$new" kv put waiting "$SECONDS" --genesis "$chain/genesis.json" > /dev/null 2>&1 || true
@@ -47,15 +49,36 @@ visit() {
     [ "$("$program" kv incr visits --genesis "$chain/genesis.json")" = "$visits" ] || fail "the counter is not $visits"
   done
 }
+executed_by() {
+  curl -fs "http://127.0.0.1:$((port + 300 + $1))/metrics" | awk '/^hotstuff_commands_total/ { sum += $2 } END { printf "%d", sum }'
+}
+start_load() {
+  "$new" bench --check --duration 5 --warmup 0 --outstanding 8 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 &
+  pids[4]=$!
+}
+finish_load() {
+  wait "${pids[4]}" || { cat "$chain/load.log"; fail "the client got wrong responses or none while replica $1 changed its binary"; }
+  unset 'pids[4]'
+}
 # Restarts a replica with another binary, while a client checks the responses to its commands. --empty also deletes the replica's data.
 replace() {
-  "$new" bench --check --duration 5 --warmup 0 --outstanding 8 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 &
-  local load=$!
+  local end=$((SECONDS + 120)) idle
+  idle=$(executed_by "$1")
+  start_load
+  # A replica stops faster than the client connects.
+  until [ "$(executed_by "$1")" -gt $((idle + 16)) ]; do
+    [ "$SECONDS" -lt "$end" ] || { cat "$chain/load.log"; fail "the load does not reach replica $1"; }
+    sleep 0.1
+  done
   stop "$1"
   [ "${3:-}" != --empty ] || rm -r "$chain/data-$1"
   start "$1" "$2"
-  wait_for "$1"
-  wait "$load" || { cat "$chain/load.log"; fail "the client got wrong responses or none while replica $1 changed its binary"; }
+  finish_load "$1"
+  until is_ready "$1"; do
+    [ "$SECONDS" -lt "$end" ] || { tail -n 20 "$chain/replica-$1.log" >&2; fail "replica $1 is not ready"; }
+    start_load
+    finish_load "$1"
+  done
   # Fill the blocks, so that this build disseminates their commands separately. The old binaries must still receive complete blocks.
   "$new" bench --payload 1024 --duration 1 --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
     cat "$chain/load.log"
@@ -103,31 +126,42 @@ end() {
   printf 'passed: %s\n' "$1"
 }
 
-begin 3908e13
-replace_all "$new"
-replace 3 "$new" --empty
-replace 3 "$old" --empty
-replace_all "$old"
-replace_all "$new"
-change_epoch "$new" 1 shuffled
-stop 3
-if "$old" node --genesis "$chain/genesis.json" --key "$chain/replica-3.key" --data "$chain/data-3" > "$chain/refusal" 2>&1; then
-  fail '3908e13 does not support epochs, but started on the data of a later epoch'
-fi
-grep -q 'has format 2' "$chain/refusal" || { cat "$chain/refusal"; fail '3908e13 does not report that the data has a later format'; }
-start 3 "$new"
-wait_for 3
-end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
+try_first_release() {
+  begin 3908e13
+  replace_all "$new"
+  replace 3 "$new" --empty
+  replace 3 "$old" --empty
+  replace_all "$old"
+  replace_all "$new"
+  change_epoch "$new" 1 shuffled
+  stop 3
+  if "$old" node --genesis "$chain/genesis.json" --key "$chain/replica-3.key" --data "$chain/data-3" > "$chain/refusal" 2>&1; then
+    fail '3908e13 does not support epochs, but started on the data of a later epoch'
+  fi
+  grep -q 'has format 2' "$chain/refusal" || { cat "$chain/refusal"; fail '3908e13 does not report that the data has a later format'; }
+  start 3 "$new"
+  wait_for 3
+  end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
+}
 
-for commit in beb443a c5f6b398 db3ea218 82a9946b; do
-  begin "$commit"
+try_release() {
+  begin "$1"
   change_epoch "$old" 1 shuffled
   replace_all "$new"
   replace 3 "$new" --empty
   change_epoch "$new" 2 reputation
   replace_all "$old"
   change_epoch "$old" 3 shuffled
-  end "$commit was upgraded and rolled back, with epoch changes in between"
+  end "$1 was upgraded and rolled back, with epoch changes in between"
+}
+
+commits=("$@")
+[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7)
+for commit in "${commits[@]}"; do
+  if [[ $commit == 3908e13* ]]; then try_first_release; else try_release "$commit"; fi
 done
 
-tests/released/programs.sh
+if [ $# -eq 0 ]; then
+  RELEASED=$released tests/released/service.sh
+  tests/released/programs.sh
+fi
