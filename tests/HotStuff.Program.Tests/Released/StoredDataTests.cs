@@ -130,6 +130,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     [InlineData(4, "defaults", 0)]
     [InlineData(4, "restored", 2)]
     [InlineData(5, "restored", 2)]
+    [InlineData(6, "restored", 2)]
     public async Task A_key_value_chain_keeps_its_entries_executes_new_commands_and_refills_an_empty_replica(int format, string name, int onDisk)
     {
         _onDisk = onDisk;
@@ -153,25 +154,33 @@ public sealed class StoredDataTests : IAsyncLifetime
     }
 
     // Two actors persisted six events each, and tagged every second one. After three, "a" saved a snapshot and deleted its events.
-    // In data format 5, the first two events of each were imported, and the snapshot replaced another one.
+    // From data format 5, the first two events of each were imported, and the snapshot replaced another one.
     [Theory]
     [Trait("Run", "long")]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task An_event_store_keeps_its_events_snapshots_deletions_tags_and_offsets(int format)
     {
-        var directory = new ClusterDirectory(_files.Extract($"format-{format}/events"));
-        var genesis = Genesis.Load(directory.GenesisFile);
-        await StartAsync(directory, genesis, new ReplicaId(0), new EventStore());
-        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
-        using var system = ActorSystem.Create("shop", ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(HotStuffPersistence.DefaultConfiguration), new HotStuffClientSetup(client)));
+        await using var client = await StartEventStoreAsync(format);
+        using var system = Application("shop", client);
 
         Assert.Equal("a1a2a3a4a5a6new", await system.ActorOf(Props.Create<Cart>("a")).Ask<string>("new", Bound));
         Assert.Equal("b1b2b3b4b5b6new", await system.ActorOf(Props.Create<Cart>("b")).Ask<string>("new", Bound));
-        var tagged = await PersistenceQuery.Get(system).ReadJournalFor<HotStuffReadJournal>(HotStuffReadJournal.Identifier)
-            .CurrentEventsByTag("even", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system).Soon();
+        var tagged = await TaggedEventsAsync(system);
         Assert.Equal(["4 b2", "7 a4", "8 b4", "11 a6", "12 b6"], tagged.Select(one => $"{((Sequence)one.Offset).Value} {one.Event}"));
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task An_event_store_keeps_an_application_out_of_an_unfinished_import()
+    {
+        await using var client = await StartEventStoreAsync(format: 6);
+        using var system = Application("unfinished", client);
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => TaggedEventsAsync(system));
+
+        Assert.Contains("the import into the space unfinished has not finished", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -211,7 +220,57 @@ public sealed class StoredDataTests : IAsyncLifetime
         var house = new TypedClient(client);
 
         await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);
+        await AssertIndexResponsesAndQuotaAsync(chain, house);
+    }
 
+    // The chain began at version 2, migrated all lots but the clock to version 3, filled alpha's storage quota, and was killed.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_chain_of_typed_format_4_also_keeps_its_used_history_quota_unmigrated_rows_and_owner_names(int onDisk)
+    {
+        (_onDisk, _runtime) = (onDisk, new EarlierRuntime(new DateTimeOffset(2027, 1, 1, 23, 27, 30, TimeSpan.Zero)));
+        var chain = _files.Extract("format-6/auctions-disk");
+        var genesis = await StartTypedAsync(chain, () => new MigratedAuctionHouse());
+        using var alice = ClientCredentials.Load($"{chain}/alice.key", $"{chain}/alice.grant");
+        await using var client = await HotStuffClient.ConnectAsync(
+            new ClientOptions { Genesis = genesis, ConnectTimeout = Bound, Credentials = alice }.On(_runtime));
+        var house = new TypedClient(client);
+        using var bound = new CancellationTokenSource(Bound);
+
+        Assert.Equal(["alpha", "beta"], (await house.GetOwnersAsync(bound.Token)).Select(owner => owner.Name));
+        // The usage starts near 140,000 bytes. It falls by 291 per second, and each new block adds about 2,500.
+        var history = (await _nodes[0].ReportAsync(withDigest: false, bound.Token)).HistoryUsage!;
+        Assert.InRange(Assert.Single(history.Members).Bytes, 120_000, 155_000);
+
+        await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);
+        await AssertIndexResponsesAndQuotaAsync(chain, house);
+        var opened = await house.ChangesAsync(0, bound.Token).FirstAsync(change => change.Is<OpenLot>(out _), bound.Token);
+        Assert.Equal("2 alpha alice", $"{opened.Version} {opened.Caller!.OwnerName} {opened.Caller.Name}");
+        var (_, unmigrated) = await ((IOperatedNode)_nodes[0]).Inspected!.ListAsync(new(InspectedView.Unmigrated, Limit: 10), bound.Token);
+        Assert.Equal(
+            [$"3 migration {RowsOf(chain).Single(lot => lot.Item == "clock").Id}"],
+            unmigrated.Items.Select(row => $"{row["version"]} {row["failed"]} {row["key"]}"));
+    }
+
+    private async Task<HotStuffClient> StartEventStoreAsync(int format)
+    {
+        var directory = new ClusterDirectory(_files.Extract($"format-{format}/events"));
+        var genesis = Genesis.Load(directory.GenesisFile);
+        await StartAsync(directory, genesis, new ReplicaId(0), new EventStore());
+        return await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
+    }
+
+    private static ActorSystem Application(string space, HotStuffClient client) => ActorSystem.Create(space, ActorSystemSetup.Create(
+        BootstrapSetup.Create().WithConfig(HotStuffPersistence.DefaultConfiguration), new HotStuffClientSetup(client)));
+
+    private static async Task<IEnumerable<EventEnvelope>> TaggedEventsAsync(ActorSystem system) =>
+        await PersistenceQuery.Get(system).ReadJournalFor<HotStuffReadJournal>(HotStuffReadJournal.Identifier)
+            .CurrentEventsByTag("even", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system).Soon();
+
+    private static async Task AssertIndexResponsesAndQuotaAsync(string chain, TypedClient house)
+    {
         Assert.Equal(RowsOf(chain), await house.ReadAsync(new ListOpenLots()));
         var retried = await house.SendAsync(new OpenLot("clock", 100, 2_000_000_000), "clock");
         Assert.Equal(RowsOf(chain).Single(lot => lot.Item == "clock"), retried);

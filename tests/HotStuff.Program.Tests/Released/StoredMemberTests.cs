@@ -1,18 +1,19 @@
 using System.Diagnostics;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and another with 0.4.0.</summary>
+/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and others with 0.4.0 and 0.5.0.</summary>
 /// <remarks>
 /// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire in December 2036.
-/// In data format 5, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>.
+/// From data format 5, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>. In format 6, a salvage
+/// did that, and also revoked the client <c>stolen</c> of beta.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredMemberTests : IAsyncLifetime
 {
-    private const string FirstAuthorityOfAlpha = "99fe58a132a5fb389ad5d165d97f4fc01a0aee30a13aa078c35dd266a7c094c3";
-
     private static readonly string[] Owners = ["alpha", "beta", "delta", "gamma"];
 
     private readonly TemporaryDirectory _files = new();
@@ -24,6 +25,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task Member_files_assemble_to_the_same_validators_and_authorities(int format)
     {
         Extract(format);
@@ -40,6 +42,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file(int format)
     {
         Extract(format);
@@ -52,25 +55,40 @@ public sealed class StoredMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_signer_remembers_its_vote_from_after_a_salvage()
+    {
+        Extract(format: 6);
+        var owner = new RecordOwner(Genesis.Load(GenesisFile).ChainId, new ReplicaId(3));
+
+        using var signed = SigningRecordFile.Open($"{_chain}/gamma/production/127.0.0.1/signer/signer", owner);
+
+        Assert.Equal(new Epoch(1), signed.Record.LastVote?.Epoch);
+    }
+
+    [Fact]
     [Trait("Run", "long")]
     public Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations() => StartAndCheckRightsAsync(format: 4);
 
     // The draft was pending when the chain stopped, with the approvals of alpha and beta.
-    [Fact]
+    [Theory]
+    [InlineData(5, "99fe58a132a5fb389ad5d165d97f4fc01a0aee30a13aa078c35dd266a7c094c3")]
+    [InlineData(6, "fb4fd95b8f1723fbbb9dc3877c5cd5eb82260d3f0082670fab723ef1433fa35f")]
     [Trait("Run", "long")]
-    public async Task Provisioned_folders_also_keep_a_replaced_authority_and_accept_the_approvals_of_a_pending_change()
+    public async Task Provisioned_folders_also_keep_a_replaced_authority_and_accept_the_approvals_of_a_pending_change(int format, string idOfAlpha)
     {
-        await StartAndCheckRightsAsync(format: 5);
+        await StartAndCheckRightsAsync(format);
         var draft = $"{_chain}/epoch-2.json";
 
         Assert.Contains("no authority of this epoch", (await RunAsAsync("retired", "get", "orders/alice")).FailedWith(1), StringComparison.Ordinal);
+        if (format >= 6)
+            Assert.Contains("revoked", (await RunAsAsync("stolen", "get", "orders/alice")).FailedWith(1), StringComparison.Ordinal);
 
         (await RunAsync("epoch", "approve", draft, "--key", $"{_chain}/delta/replica-2.key", "--yes")).Succeeded();
         (await RunAsync("epoch", "submit", draft)).Succeeded();
 
         var status = (await RunAsync("epoch", "status")).Succeeded();
         Assert.StartsWith("epoch 2: ", status, StringComparison.Ordinal);
-        Assert.Contains($"id of alpha: {FirstAuthorityOfAlpha}", status, StringComparison.Ordinal);
+        Assert.Contains($"id of alpha: {idOfAlpha}", status, StringComparison.Ordinal);
     }
 
     /// <inheritdoc/>
