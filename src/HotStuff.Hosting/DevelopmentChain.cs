@@ -46,11 +46,7 @@ public static class DevelopmentChain
     {
         // One key is both the authority's and the client's.
         using var key = File.Exists(files.Key) ? ClientKey.Load(files.Key) : ClientKey.Create(files.Key);
-        var limits = ChainOptions.Default.Limits with
-        {
-            Authorities = new ClientAuthorities([$"{key}"]),
-            Owners = new OwnerList([new ListedOwner($"{key}", Owner, [$"{key}"], [new ReplicaId(0)])]),
-        };
+        var limits = ChainOptions.Default.Limits.WithOwners([new ListedOwner($"{key}", Owner, [$"{key}"], [new ReplicaId(0)])]);
         var chain = new ChainOptions { Limits = limits, StateMachineVersion = version };
         var (genesis, keys) = KeyGenerator.Create("development", replicas: 1, chain);
         ReplicaKeyFile.Save(files.ReplicaKey, keys[0]);
