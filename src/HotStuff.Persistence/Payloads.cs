@@ -26,7 +26,10 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
         var name = plugin.GetString("serializer") is not "json" and var own ? own : root.GetString($"{pluginId}.serializer");
         if (string.IsNullOrEmpty(name) || root.HasPath($"akka.actor.serializers.{name}") || FromSetup(system, name) is not null)
             return new Payloads(system, name);
-        SettingWarnings.Log(system, $"{pluginId}.serializer is '{name}', which akka.actor.serializers lacks, so only the bindings apply");
+        SettingWarnings.Log(
+            system,
+            $"{pluginId}.serializer is '{name}', which akka.actor.serializers lacks, so only the bindings apply; "
+            + "if that serializer was meant to encrypt, the data is stored unencrypted");
         return new Payloads(system);
     }
 

@@ -57,7 +57,7 @@ internal static class RecordTypes
         if (type == typeof(DateTime))
             return "DateTime is read in each machine's time zone: use DateTimeOffset or DateOnly";
         if (type == typeof(object))
-            return "a member of type object cannot be read back: give it its type";
+            return "a property of type object cannot be read back: give it its type";
         if (type.IsEnum)
             return TypedJson.ValuesOf(type, TypedJson.Latest).Select(value => Late(value.Name, TypedJson.SinceOf(value))).FirstText();
         if (Nullable.GetUnderlyingType(type) is not null)

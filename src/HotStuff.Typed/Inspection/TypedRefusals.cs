@@ -15,7 +15,7 @@ internal static class TypedRefusals
             AnswerKind.Refused => Refused(text),
             AnswerKind.Denied => new("denied", Code: null, RefusalReason.Bounded(text)),
             AnswerKind.NotUnderstood => new("notUnderstood", Code: null, text.IsEmpty
-                ? "the active rules lack its type, a member or an enum value, or a value is null or invalid"
+                ? "the active rules lack its type, a property or an enum value, or a value is null or invalid"
                 : RefusalReason.Bounded(text)),
             AnswerKind.Failed => new("failed", Code: null, text.IsEmpty ? Describe(failure) : RefusalReason.Bounded(text)),
             AnswerKind.TooLate => new("tooLate", Code: null, "it was ordered after its deadline"),

@@ -91,7 +91,7 @@ public sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) :
             // Warn once, since more bad frames will follow.
             _warned = true;
             var sender = PlainText.Of(Sender.Path.ToString());
-            Context.GetLogger().Warning("a member of the management cluster ({0}) sends frames that cannot be read", sender);
+            Context.GetLogger().Warning("a node of the management cluster ({0}) sends frames that cannot be read", sender);
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class SeedCommand : HostCommand
     private readonly Option<string?> _config = NewOption.OptionalText(
         "--config", "A node's settings file (HOCON); the seed uses the sections ops, commands, http and log-file", "FILE");
     private readonly Option<string?> _host = NewOption.OptionalText(
-        "--host", "The host name or address at which members reach this seed (hotstuff.ops.host, CLUSTER_IP)", "HOST");
+        "--host", "The host name or address at which other nodes reach this seed (hotstuff.ops.host, CLUSTER_IP)", "HOST");
     private readonly Option<string?> _bindHost = NewOption.OptionalText(
         "--bind-host", "The host name or address to listen on (hotstuff.ops.bind-host)", "HOST");
     private readonly Option<int?> _port = NewOption.OptionalInteger(
@@ -72,7 +72,7 @@ internal sealed class SeedCommand : HostCommand
         if (settings.Ops.Host is null && HostNames.IsAnyAddress(settings.Ops.BindHost))
         {
             log.Warning(
-                "members on other machines cannot join this seed: set the host at which they reach it (--host, hotstuff.ops.host)");
+                "nodes on other machines cannot join this seed: set the host at which they reach it (--host, hotstuff.ops.host)");
         }
 
         log.Information("ready: seed {Address:l}, pid {Pid}", seed.Ops?.Address ?? "", Environment.ProcessId);

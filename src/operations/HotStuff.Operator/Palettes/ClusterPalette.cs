@@ -23,13 +23,13 @@ public sealed class ClusterPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        Command("show", "Lists the members", Show),
-        Command("status", "Shows this node's membership status", Status),
-        Command("leave", "Makes a member leave cleanly", Leave, Target) with { Changes = true },
-        Command("down", "Removes a member that does not leave by itself", Down, Downed) with { Changes = true },
-        Command("down-unreachable", "Removes all members that are unreachable", DownUnreachable) with { Changes = true },
+        Command("show", "Lists the nodes", Show),
+        Command("status", "Shows this node's status in the cluster", Status),
+        Command("leave", "Makes a node leave cleanly", Leave, Target) with { Changes = true },
+        Command("down", "Removes a node that does not leave by itself", Down, Downed) with { Changes = true },
+        Command("down-unreachable", "Removes all nodes that are unreachable", DownUnreachable) with { Changes = true },
         Command("join", "Makes this node join again", Join) with { Changes = true },
-        Command("tail", "Lists the members, then prints each membership change", Tail),
+        Command("tail", "Lists the nodes, then prints each change of their status", Tail),
     ];
 
     private static OpsSystem Membership(OperatorContext context) => context.Member.Ops

@@ -67,6 +67,8 @@ internal sealed record Deployment(
             Console.Out.WriteLine($"disk: a typed service needs {machine.ResponseGibibytes} GiB if all members fill their response quota");
         if (machine.BackupResponseGibibytes > 0)
             Console.Out.WriteLine($"disk: its backups then need {machine.BackupResponseGibibytes} GiB more");
+        if (machine.ResponseGibibytes > 0)
+            Console.Out.WriteLine("disk: a chain with a smaller --response-quota needs less; see docs/operate/request-identifiers.md");
         if (machine.ArchiveVolume is null)
             Console.Out.WriteLine("no --archive: old blocks are deleted, and cannot be audited");
         if (machine.BackupVolume is null)
