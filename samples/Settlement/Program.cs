@@ -5,7 +5,7 @@ using HotStuff.Typed;
 using OpenTelemetry;
 using Settlement;
 
-// Each company runs this program in the folder that "hotstuff provision --program" wrote for it: see docs/deploy/several-owners.md.
+// Each member runs this program in the folder that "hotstuff provision --program" wrote for it: see docs/deploy/several-owners.md.
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 16 * 1024);

@@ -4,8 +4,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace HotStuff.Analyzers;
 
 /// <summary>
-/// Operations that look like pure functions, but depend on the processor, the operating system or the process (docs/build/services.md,
-/// "Determinism").
+/// Operations that look like pure functions, but depend on the processor, the operating system or the process
+/// (docs/reference/analyzer.md).
 /// </summary>
 /// <remarks>
 /// Released programs were written without these rules. So TreatWarningsAsErrors must not apply to them: see

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace HotStuff.Analyzers;
 
-/// <summary>The operations on which replicas may diverge (docs/build/services.md, "Determinism").</summary>
+/// <summary>The operations on which replicas may diverge (docs/reference/analyzer.md).</summary>
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor Clock = Rule(1, "Clock", "differs between replicas: use Now, or the context's time");

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
-# docs/operate/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
+# docs/reference/compatibility.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
 # Usage: tests/released/run.sh [COMMIT...]. Without arguments, it tries every release, and then runs service.sh and programs.sh.
 #
