@@ -58,6 +58,12 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Whether f+1 validators are in the epoch of <see cref="Configuration"/>, with the same history.</summary>
     internal bool IsWitnessed { get; init; }
 
+    /// <inheritdoc cref="SlowReplicas.IsQuorumAbsent"/>
+    internal bool IsQuorumAbsent { get; init; }
+
+    /// <summary>Whether a request with a longer timeout might establish the current epoch.</summary>
+    internal bool NeedsMoreTime => WhyOutdated is not null || (WhyUnconfirmed is not null && !IsQuorumAbsent);
+
     /// <inheritdoc cref="WitnessedEpochs.Advice"/>
     internal string? Advice { get; init; }
 

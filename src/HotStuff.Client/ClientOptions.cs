@@ -95,6 +95,9 @@ public sealed record ClientOptions
     /// <summary>Whether a status request also goes to the observers. No other request does, so that none waits for an observer.</summary>
     internal bool AsksObservers { get; init; }
 
+    /// <summary>Whether status requests and drafts get more time if no quorum responds: see <see cref="SlowReplicas"/>.</summary>
+    internal bool WaitsForSlowQuorum { get; init; }
+
     /// <summary>Whether a chain that does not name its state machine is taken for a key-value store.</summary>
     internal bool ExpectsKeyValueStore { get; init; }
 

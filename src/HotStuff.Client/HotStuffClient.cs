@@ -130,6 +130,16 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     {
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(options);
+        return await SlowReplicas.AskAsync(
+            options.TimeProvider,
+            timeout,
+            bound => AskStatusWithinAsync(options, includeDigest, bound, includeEvidence, cancellation),
+            status => !options.WaitsForSlowQuorum || !status.NeedsMoreTime);
+    }
+
+    private static async Task<ChainStatus> AskStatusWithinAsync(
+        ClientOptions options, bool includeDigest, TimeSpan timeout, bool includeEvidence, CancellationToken cancellation)
+    {
         await using var connection = new ClusterConnection(options);
         // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
         var chain = await AskOnceAsync();
@@ -153,6 +163,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
                 Epochs = connection.Epochs,
                 Addresses = connection.Addresses,
                 IsWitnessed = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs) >= replicas.Committee.OneHonest,
+                IsQuorumAbsent = SlowReplicas.IsQuorumAbsent(replicas),
                 Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
@@ -191,15 +202,24 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         ClientOptions options, Withdrawal withdrawal, TimeSpan timeout, CancellationToken cancellation = default) =>
         SendToValidatorsAsync(options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, timeout, cancellation);
 
-    private static Task<IReadOnlyList<ProposalAnswer>> SendToValidatorsAsync(
+    private static async Task<IReadOnlyList<ProposalAnswer>> SendToValidatorsAsync(
         ClientOptions options, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
     {
-        return AskAllAsync<IReadOnlyList<ProposalAnswer>>(options, timeout, async (connection, left) =>
+        await CallerContext.LeaveAsync();
+        var last = await SlowReplicas.AskAsync(
+            options.TimeProvider,
+            timeout,
+            bound => AskAllAsync(options, bound, SendAsync, cancellation),
+            sent => !options.WaitsForSlowQuorum || sent.IsFinal);
+        return last.Answers;
+
+        async Task<(IReadOnlyList<ProposalAnswer> Answers, bool IsFinal)> SendAsync(ClusterConnection connection, TimeSpan left)
         {
             var replicas = connection.Links.Latest;
             var answers = await connection.Queries.ProposeAsync(replicas, request, left, cancellation);
-            return [.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))];
-        }, cancellation);
+            var isFinal = answers.Count(answer => answer is not null) >= replicas.Committee.Quorum || SlowReplicas.IsQuorumAbsent(replicas);
+            return ([.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))], isFinal);
+        }
 
         static ProposalAnswer AnswerOf(ReplicaLink link, EpochProposed? answer) =>
             answer is { Problem: var problem }

@@ -91,6 +91,9 @@ internal sealed class ReplicaLink(
     /// <summary>Why the link is down.</summary>
     public string Problem { get; private set; } = "not tried yet";
 
+    /// <summary>Whether the network reported that the last attempt failed, as it does for a closed port or an unknown host.</summary>
+    public bool IsAbsent { get; private set; }
+
     /// <summary>Completes when the first connection attempt at the current address succeeds or fails.</summary>
     public Task Tried => _attempts.First.Task;
 
@@ -168,6 +171,7 @@ internal sealed class ReplicaLink(
         try
         {
             await using var connection = await _dialer.ConnectAsync(_validator, handshaking.Token);
+            IsAbsent = false;
             try
             {
                 sending = sender.RunAsync(connection, ending.Token);
@@ -190,6 +194,7 @@ internal sealed class ReplicaLink(
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
+            IsAbsent = e is SocketException;
             return e.Message;
         }
         catch (OperationCanceledException)

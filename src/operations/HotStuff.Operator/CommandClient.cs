@@ -37,7 +37,7 @@ public sealed class CommandConnectionException : HotStuffException
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandClient : IAsyncDisposable
 {
-    private static readonly TimeSpan ConnectBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectBound = TimeSpan.FromSeconds(15);
 
     // Longer than the node's command timeout.
     private static readonly TimeSpan AnswerBound = TimeSpan.FromMinutes(2);

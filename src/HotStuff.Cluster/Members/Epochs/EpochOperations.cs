@@ -30,7 +30,9 @@ internal sealed class EpochOperations(
         signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
 
     public IEpochReplicas Replicas => new EpochReplicas(
-        new ClientOptions { Genesis = epochs.Known.AddTo(genesis), Tls = settings.Tls }.On(RuntimeSetup.Of(system)), AnswerBound);
+        new ClientOptions { Genesis = epochs.Known.AddTo(genesis), Tls = settings.Tls, WaitsForSlowQuorum = true }
+            .On(RuntimeSetup.Of(system)),
+        AnswerBound);
 
     public EpochNeighbours Neighbours
     {

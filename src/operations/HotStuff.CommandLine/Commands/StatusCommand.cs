@@ -47,7 +47,11 @@ internal sealed class StatusCommand : HostCommand
         ChainStatus? first = null;
         while (true)
         {
-            var chain = await CurrentReplicas.AskAsync(options, includeEvidence: false, cancellationToken);
+            // A missing quorum is a finding, which must not be delayed. Without any response, this machine may be the slow one.
+            var chain = await HotStuffClient.AskStatusAsync(
+                options with { WaitsForSlowQuorum = false }, includeDigest: false, CurrentReplicas.AnswerBound, false, cancellationToken);
+            if (chain.WhyOutdated is not null || (chain.NeedsMoreTime && chain.Replicas.All(replica => replica is null)))
+                chain = await CurrentReplicas.AskAsync(options, includeEvidence: false, cancellationToken);
             // Progress shows only in a second round, even if a silent node has used up the time in the first.
             var isOver = first is not null && options.TimeProvider.GetElapsedTime(began) >= WatchBound;
             first ??= chain;

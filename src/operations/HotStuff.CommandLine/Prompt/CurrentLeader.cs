@@ -15,7 +15,8 @@ internal static class CurrentLeader
     {
         for (var round = 0; round < MaxRounds; round++)
         {
-            var chain = await CurrentReplicas.AskAsync(new ClientOptions { Genesis = genesis }, cancellationToken);
+            var options = new ClientOptions { Genesis = genesis, WaitsForSlowQuorum = true };
+            var chain = await CurrentReplicas.AskAsync(options, cancellationToken);
             var reported = chain.Replicas.OfType<NodeStatus>().Select(status => status.Leader).ToList();
             if (Agreed(reported, chain.Configuration.Committee) is { } leader)
                 return (chain.Located.First(validator => validator.Replica == leader), chain.Configuration.ChainId);

@@ -22,7 +22,7 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     // One block of the largest size.
     private const int MaxReplyBytes = Frame.MaxReplyBytes + (1024 * 1024);
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ReplicaDialer _dialer = new(

@@ -7,7 +7,7 @@ namespace HotStuff.CommandLine;
 /// <summary>Locates the current epoch's replicas from options, and queries them.</summary>
 internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of the cluster, instead of --dir")
 {
-    /// <summary>The response timeout. A refused connection fails sooner.</summary>
+    /// <summary>The first response timeout, which <see cref="SlowReplicas"/> extends. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
     private readonly Option<string> _directory = CommonOptions.Directory().In(OptionGroup.Connection);
@@ -58,6 +58,7 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
         Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),
         EpochFile = arguments.GetValue(_epoch),
         AsksObservers = AsksObservers,
+        WaitsForSlowQuorum = true,
     };
 
     /// <summary>Queries the current replicas.</summary>
