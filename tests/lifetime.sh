@@ -27,15 +27,15 @@ seed=1
 case ${1:-} in
   --short) plan_short_life ;;
   --events) read -ra events <<< "${2:?the list of events is missing}" && seed=${3:-1} ;;
-  --steady) minutes=${2:?the number of minutes is missing} events=() && : "${WORK:?must name a folder for the results}" ;;
+  --steady) minutes=${2:?the number of minutes is missing} events=() && drop_traits && : "${WORK:?must name a folder for the results}" ;;
   '' | *[!0-9]*) fail 'usage: tests/lifetime.sh SEED | --short | --events LIST [SEED] | --steady MINUTES' ;;
   *) seed=$1 && plan_life "$seed" ;;
 esac
 check_plan
 [ "$(id -u)" = 0 ] || fail 'only root can act as several Unix users'
 
-# A disk that fills up is a small file system. In a mount namespace of its own, it ends with this script.
-if is_planned archive && [ -z "${HAS_OWN_MOUNTS:-}" ]; then
+# The hosts file, and the small file systems that fill up, exist only in this script's own mount namespace.
+if [ -z "${HAS_OWN_MOUNTS:-}" ]; then
   HAS_OWN_MOUNTS=1 exec unshare --mount "$repository/tests/lifetime.sh" "$@"
 fi
 
@@ -43,6 +43,7 @@ open_work_folder
 seed_dice "$seed"
 step "install the programs for: ${events[*]:-steady load}"
 install_programs
+mount_hosts_file
 found_chain
 if [ -n "${minutes:-}" ]; then
   run_steadily "$minutes"

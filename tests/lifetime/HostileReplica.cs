@@ -6,15 +6,23 @@ using HotStuff.Simulation;
 namespace Settlement;
 
 /// <summary>Runs the replica of a provisioned machine without its signer, and with another Byzantine behaviour every few seconds.</summary>
+/// <remarks>During epoch commands, it also floods its peers and leads slowly.</remarks>
 internal sealed class HostileReplica(IConfiguration configuration, IHostApplicationLifetime host) : BackgroundService
 {
     private const int TurnMilliseconds = 3000;
+    private const int FloodPauseMilliseconds = 5000;
 
-    // A flood would take the CPU time of all replicas, because they share one machine. The other two sign for future views, after which the
-    // replica stops voting. The chain could then never recover from an honest replica's lost disk.
+    // What a node needs in place of the simulator's Later. The packages do not export it.
+    private static readonly Type DelayedEffect = typeof(ReplicaNode).Assembly.GetTypes().Single(type => type.Name == nameof(DelayedEffect));
+
+    // A flood without pauses would take the CPU time of all replicas, which share one machine. The other two sign for future views, after
+    // which the replica stops voting. The chain could then never recover from an honest replica's lost disk.
     private static readonly string[] Names = [.. Behaviours.WithoutDelays.Except(["flood", "spam-complaints", "improvise"])];
 
     private readonly Random _random = new(configuration.GetValue<int>("Seed"));
+    private readonly IBehaviour _flooder = Behaviours.Create("flood", seed: 0);
+    private readonly IBehaviour _slowLeader = Behaviours.Create("slow-leader", seed: 0);
+    private long _nextFlood;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -48,7 +56,25 @@ internal sealed class HostileReplica(IConfiguration configuration, IHostApplicat
                 until = Environment.TickCount64 + TurnMilliseconds;
             }
 
-            return behaviour.Instead(self, happened, effects);
+            var instead = behaviour.Instead(self, happened, effects);
+            return HostileFlood.IsDue ? [.. _slowLeader.Instead(self, happened, [.. instead]).Select(ForNode), .. Flood(self, happened)] : instead;
         };
+    }
+
+    private static Effect ForNode(Effect effect)
+    {
+        if (effect is not Later later)
+            return effect;
+        Console.WriteLine($"delayed a proposal by {later.After.TotalMilliseconds:0} ms");
+        return (Effect)Activator.CreateInstance(DelayedEffect, later.After, later.Effect)!;
+    }
+
+    private List<Effect> Flood(ByzantineContext self, ReplicaEvent happened)
+    {
+        if (Environment.TickCount64 < _nextFlood || _flooder.Instead(self, happened, []).ToList() is not [_, ..] junk)
+            return [];
+        _nextFlood = Environment.TickCount64 + FloodPauseMilliseconds;
+        Console.WriteLine($"flooded its peers with {junk.Count} batches");
+        return junk;
     }
 }

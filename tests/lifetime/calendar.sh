@@ -44,7 +44,8 @@ event_year() {
   done
   let_pass $((year - 345 * day))
   for owner in "${members[@]}" "${observers[@]}"; do
-    eventually "$owner serves HTTPS" tries "$owner" curl -sSf -m 5 --cacert production/operator/ca.pem "https://${host[$owner]}:$((port + 300))/readyz"
+    eventually "$owner serves HTTPS" tries "$owner" curl -sSf -m 5 --noproxy '*' --connect-to "::${address[$owner]}:" \
+      --cacert production/operator/ca.pem "https://${host[$owner]}:$((port + 300))/readyz"
   done
   operate alpha hotstuff view
 }
@@ -57,6 +58,6 @@ renew_what_is_due() {
   is_observer "$1" || eventually "$1 is warned of its grant" has_since "$log" "$2" 'the grant expires on'
   succeeds "$1" hotstuff renew production --days 375
   for file in $(tail -c +$(($2 + 1)) "$log" | sed -nE 's/.*[ /]([a-z.]+): the (certificate|grant) expires on.*/\1/p' | sort -u); do
-    as "$1" cp "production/${host[$1]}/node/$file" machine/node
+    deliver "$1" "production/${host[$1]}/node/$file" node
   done
 }

@@ -24,8 +24,10 @@ close_books() {
   stop alpha
   copy_archives "${observers[@]}" "${members[@]:1}" alpha
   succeeds auditor hotstuff audit "${archives[@]}" --genesis genesis.json --program "$work/opt/$ledger/Settlement" --min-height "$height" --export audit
-  cp "$work"/auditor/{state,audit} "$work/books"
-  grep -q "misbehaved .* in epoch [1-9]" "$work/logs/$hostile.log" || fail "the replica of $hostile did not misbehave"
+  cp "$work/auditor/state" "$work/books"
+  # Most of the export is the hostile member's junk.
+  grep -F '"Pay"' "$work/auditor/audit" > "$work/books/audit"
+  check_attacks
   node "$parts/verdict.mjs" "$work/books" || fail 'the chain and the books differ'
   step "passed: the chain kept its books until year $((clock / year + 1)) and epoch $epoch"
 }

@@ -33,6 +33,7 @@ event_restore() {
     deliver_genesis "$owner"
     $keeps_observers || { as "$owner" rm -r machine/node/data && restore_data "$owner"; }
   done
+  start_silence
   start "${members[@]}" "${observers[@]}"
   return_with_lost_blocks
   salvage
@@ -53,7 +54,8 @@ lose_validators() {
     least_height=$(jq .receipt.height <<< "$said")
     eventually 'the observer has that payment' status_shows "any(.id == ${replica[${observers[0]}]} and .height >= $least_height)"
   fi
-  crash "${validators[@]}" "${validators[@]/%/-signer}"
+  # Each command of the restore would wait for a silent address, which only makes the test longer.
+  crash "${validators[@]}" "${validators[@]/%/-signer}" silence
   note halted
   ask_status
   restores=$((restores + 1))

@@ -60,7 +60,9 @@ upgrade() {
     upgrade_owner "$owner" "$ledger"
     wait_for_payments
   done
+  add_silent_address
   adopt_new_terms
+  check_traits
   back_up alpha
   try_to_rob_alpha
 }
@@ -68,6 +70,7 @@ upgrade() {
 # upgrade_owner OWNER PROGRAM: the response quota needs the state on disk.
 upgrade_owner() {
   add_setting "$1" 'state.store = disk'
+  apply_traits "$1"
   install_program "$1" "$2" hotstuff
 }
 

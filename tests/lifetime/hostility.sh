@@ -1,6 +1,6 @@
 # What the hostile member tries. Besides, its replica misbehaves all the time: see HostileReplica.cs.
 
-# The hosts of the machines in the folder "attic".
+# The addresses of the machines in the folder "attic".
 attic=()
 
 try_operator_commands() {
@@ -67,11 +67,11 @@ try_to_hide_a_change() {
   rm "$work"/{alpha,"$hostile"}/forged.json
 }
 
-# keep_in_attic [HOST]: copies the stopped machine, with its disk and its keys.
+# keep_in_attic [ADDRESS]: copies the stopped machine, with its disk and its keys.
 keep_in_attic() {
   as "$hostile" mkdir -p attic
   as "$hostile" cp -a machine "attic/${#attic[@]}"
-  attic+=("${1:-${host[$hostile]}}")
+  attic+=("${1:-${address[$hostile]}}")
 }
 
 remember_and_restart() {
@@ -91,7 +91,7 @@ ghost_has_started() { has_exited ghost || (: < "/dev/tcp/${attic[$1]}/$((port + 
 event_relapse() {
   pick "${!attic[@]}"
   step "$hostile brings back the disk and the keys that it had at ${attic[picked]}"
-  [ "${attic[picked]}" != "${host[$hostile]}" ] || stop "$hostile"
+  [ "${attic[picked]}" != "${address[$hostile]}" ] || stop "$hostile"
   start_ghost "$picked"
   for _ in 1 2 3; do wait_for_payments; done
   crash ghost
@@ -134,4 +134,12 @@ event_expel() {
   says 'no authority of this epoch'
   wait_for_payments
   ! has_stored "$last_cents" || fail "$hostile still gets the payments of the others"
+}
+
+check_attacks() {
+  local act count
+  for act in 'misbehaved .* in epoch [1-9]' 'delayed a proposal' 'flooded its peers' 'flooded the chain'; do
+    count=$(grep -c "$act" "$work/logs/$hostile.log") || fail "the log of $hostile lacks '$act'"
+    echo "$hostile ${act% .\**} $count times"
+  done
 }

@@ -1,15 +1,17 @@
-# An owner's machine is the folder OWNER/machine, with a loopback address of its own and the volumes OWNER/archive and OWNER/backups.
+# An owner's machine is the folder OWNER/machine, with a host name, a loopback address, and the volumes OWNER/archive and OWNER/backups.
 
 port=${BASE_PORT:-29000}
-declare -A host=() hosts_used=() replica=() program=()
+declare -A host=() address=() hosts_used=() replica=() program=() log_size_at_start=()
 
 new_host() {
   hosts_used[$1]=$((${hosts_used[$1]:-0} + 1))
-  host[$1]=127.0.$((${index[$1]} + 1)).${hosts_used[$1]}
+  address[$1]=127.0.$((${index[$1]} + 1)).${hosts_used[$1]}
+  host[$1]=$1-${hosts_used[$1]}.test
+  add_name "$1"
 }
 
 key_of() { echo "replica-${replica[$1]}.key"; }
-api_of() { echo "http://${host[$1]}:$((port + 490))"; }
+api_of() { echo "http://${address[$1]}:$((port + 490))"; }
 is_observer() { [ -z "${company[$1]:-}" ]; }
 
 # add_setting OWNER LINE
@@ -23,16 +25,20 @@ provision() {
   succeeds "$owner" hotstuff provision --genesis genesis.json --key "$(key_of "$owner")" --program "$work/opt/$ledger/Settlement" "${options[@]}"
   as "$owner" cp -r "production/${host[$owner]}" machine
   as "$owner" find "production/${host[$owner]}" -type f -not -name tls.pem -not -name client.grant -delete
+  # The machine would listen on the addresses of all others too.
+  as "$owner" find machine \( -name replica.conf -o -name signer.options \) \
+    -exec sed -i -E "s/\b(0\.0\.0\.0|127\.0\.0\.1)\b/${address[$owner]}/" {} +
   as "$owner" mkdir -p archive backups
-  [ -z "${HAS_OWN_MOUNTS:-}" ] || mount -t tmpfs -o "size=256m,mode=700,uid=$(user_of "$owner")" archive "$archive"
+  ! is_planned archive || mount -t tmpfs -o "size=256m,mode=700,uid=$(user_of "$owner")" archive "$archive"
   as "$owner" mkdir "archive/r${replica[$owner]}"
   [ "${tool[$owner]}" != released ] || add_setting "$owner" "archive-directory = \"$archive/r${replica[$owner]}\""
+  [ "${tool[$owner]}" = released ] || apply_traits "$owner"
   program[$owner]=$ledger
 }
 
 destroy_machine() {
-  [ -z "${HAS_OWN_MOUNTS:-}" ] || umount "$work/$1/archive"
-  as "$1" rm -rf machine production archive backups
+  ! is_planned archive || umount "$work/$1/archive"
+  rm -rf "${work:?}/$1"/{machine,production,archive,backups}
 }
 
 start() {
@@ -41,6 +47,7 @@ start() {
     if ! is_observer "$owner" && [ "${program[$owner]}" != "$rigged" ] && ! is_running "$owner-signer"; then
       launch "$owner-signer" become "$owner/machine/signer" hotstuff signer @signer.options
     fi
+    log_size_at_start[$owner]=$(size_of "$work/logs/$owner.log" 2> /dev/null || echo 0)
     launch "$owner" become "$owner/machine/node" "$work/opt/${program[$owner]}/Settlement" --urls "$(api_of "$owner")" --Seed "$dice"
     [ ! -e "$work/companies/$owner" ] || open_for_business "$owner"
   done

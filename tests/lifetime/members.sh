@@ -65,6 +65,7 @@ event_leave() {
   crash "$owner" "$owner-signer"
   copy_archives "$owner"
   mapfile -t members < <(printf '%s\n' "${members[@]}" | grep -vx "$owner")
+  pass_on_trait "$owner"
 }
 
 may_be_switched_off() { tries alpha hotstuff epoch status --genesis genesis.json && [[ $said == *'may be switched off'* ]]; }

@@ -4,7 +4,7 @@
 marks_of() {
   find "$work/$1" -name '*.key' -type f -exec sha256sum {} + | cut -d ' ' -f 1
   stat -c 'directory %i %w' "$work/$1/machine/node/data"
-  echo "${host[$1]}"
+  printf '%s\n' "${host[$1]}" "${address[$1]}"
 }
 
 note_originals() {
@@ -12,7 +12,7 @@ note_originals() {
   for owner in "${founders[@]}"; do
     marks_of "$owner"
   done > "$work/originals"
-  jq -r '(.validators[], .limits) | .. | strings | select(test("^[0-9a-f]{64}$|^127[.]"))' "$work/auditor/first-genesis.json" >> "$work/originals"
+  jq -r '(.validators[], .limits) | .. | strings | select(test("^[0-9a-f]{64}$|[.]test$"))' "$work/auditor/first-genesis.json" >> "$work/originals"
 }
 
 # The restores have replaced everything else.

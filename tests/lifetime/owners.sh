@@ -29,7 +29,7 @@ become() {
   cd "$work/$1" || exit
   umask 077
   # Nothing needs the system's root certificates, and reading them costs each process most of a second.
-  export SSL_CERT_FILE=/dev/null SSL_CERT_DIR=$work/$owner/none DOTNET_EnableDiagnostics=0
+  export SSL_CERT_FILE=/dev/null SSL_CERT_DIR=$work/$owner/none DOTNET_EnableDiagnostics=0 ATTACK_FILE=$work/attack
   export Logging__Console__FormatterName=simple Logging__Console__FormatterOptions__{SingleLine=true,TimestampFormat='yyyy-MM-dd HH:mm:ss '}
   exec setpriv --reuid "$user" --regid "$user" --clear-groups env "${fake_time[@]}" HOME="$work/$owner" TMPDIR="$work/$owner" \
     PATH="$work/opt/${tool[$owner]}:$PATH" HOTSTUFF_ED25519_VERIFIER="${verifier[$owner]}" "${@:2}"
@@ -39,14 +39,12 @@ as() { (become "$@"); }
 
 # tries, succeeds and fails take OWNER[/FOLDER] COMMAND..., and leave the command's output in $said.
 tries() {
-  local code
-  for _ in 1 2 3 4 5; do
-    code=0
-    said=$(as "$1" timeout 300 "${@:2}" 2>&1 < /dev/null) || code=$?
-    printf '%5d s  %s$ %s\n%s\n' "$SECONDS" "$1" "${*:2}" "$said" >> "$work/logs/commands.txt"
-    # These commands give the replicas 5 s, which is too little on a busy machine. An operator would run them again.
-    [[ $code != 0 && $3 == epoch && $said =~ no\ replica\ answers|may\ not\ be\ the\ current ]] || break
-  done
+  local code=0
+  # The hostile member floods and leads slowly while this file exists.
+  [ "${3:-}" != epoch ] || touch "$work/attack"
+  said=$(as "$1" timeout 300 "${@:2}" 2>&1 < /dev/null) || code=$?
+  [ "${3:-}" != epoch ] || rm "$work/attack"
+  printf '%5d s  %s$ %s\n%s\n' "$SECONDS" "$1" "${*:2}" "$said" >> "$work/logs/commands.txt"
   return "$code"
 }
 succeeds() { tries "$@" || fail "$*: $said"; }

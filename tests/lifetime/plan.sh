@@ -33,5 +33,6 @@ run_event() {
   local words
   IFS=: read -ra words <<< "$1"
   "event_${words[0]}" "${words[@]:1}"
+  check_traits
   wait_for_payments
 }

@@ -82,10 +82,10 @@ add_version() {
   edit "$1/Ledger.cs" "s/(_payments = new\(.*)\);/\1, new TableIndex<long, Payment>(\"cents-$2\", row => row.Cents, since: $2));/"
 }
 
-# rig SOURCE: the replica misbehaves, and its ledger lets one amount exceed every limit.
+# rig SOURCE: the replica misbehaves, its client floods, and its ledger lets one amount exceed every limit.
 rig() {
-  cp "$parts/HostileReplica.cs" "$1"
-  edit "$1/Program.cs" 's/AddTypedReplica<Ledger>\(\)/AddTypedClient().AddHostedService<HostileReplica>()/'
+  cp "$parts"/Hostile*.cs "$1"
+  edit "$1/Program.cs" 's/AddTypedReplica<Ledger>\(\)/AddTypedClient().AddHostedService<HostileReplica>().AddHostedService<HostileFlood>()/'
   edit "$1/Program.cs" 's/\.AddHotStuffReplica\(\)//'
   edit "$1/Ledger.cs" "s/> theirs.LimitCents,/> theirs.LimitCents \&\& pay.Cents != $rigged_cents,/"
 }

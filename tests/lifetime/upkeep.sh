@@ -15,11 +15,17 @@ event_key() {
   approve_with "$owner" "$key.next"
   approve "${members[@]}"
   [ "$owner" != "$hostile" ] || approve "$hostile"
-  as "$owner" cp "$key.next" machine/signer
+  deliver "$owner" "$key.next" signer
   succeeds "$owner" hotstuff renew production --authority new-authority.key --replaces "$old"
-  as "$owner" cp "production/${host[$owner]}/node/client.grant" machine/node
+  deliver "$owner" "production/${host[$owner]}/node/client.grant" node
   submit
-  eventually "$owner uses its new keys" test ! -e "$work/$owner/machine/signer/$key.next"
+  if has "$owner" links; then
+    # Only the new keys can sign a status in this epoch.
+    eventually "$owner uses its new keys" has_ready_replica "$owner"
+    update_volume "$owner" signer mv "$key.next" "$key"
+  else
+    eventually "$owner uses its new keys" test ! -e "$work/$owner/machine/signer/$key.next"
+  fi
   as "$owner" mv "$key.next" "$key"
   as "$owner" mv new-authority.key authority.key
   as "$owner" find . \( -name member.key -o -name "$key.epoch-*" \) -not -path './attic/*' -delete
@@ -28,20 +34,22 @@ event_key() {
 
 event_move() {
   pick "${members[@]}"
-  local owner=${1:-$picked} old new
-  old=${host[$owner]}
+  local owner=${1:-$picked} old old_address new
+  old=${host[$owner]} old_address=${address[$owner]}
   new_host "$owner"
   new=${host[$owner]}
   step "$owner moves to $new"
   stop "$owner" "$owner-signer"
-  [ "$owner" != "$hostile" ] || keep_in_attic "$old"
-  as "$owner" find machine production/operator \( -name replica.conf -o -name signer.options -o -name node.address \) \
-    -exec sed -i "s/\b${old//./\\.}\b/$new/g" {} +
+  [ "$owner" != "$hostile" ] || keep_in_attic "$old_address"
+  find "$work/$owner/machine" \( -name replica.conf -o -name signer.options \) \
+    -exec sed -i "s/\b${old_address//./\\.}\b/${address[$owner]}/g" {} +
+  as "$owner" find production/operator -name node.address -exec sed -i "s/\b${old//./\\.}\b/$new/g" {} +
   succeeds "$owner" hotstuff certificate "$new" --ca production/operator/ca.key
   as "$owner" mv "production/$old" "production/$new"
   as "$owner" cp "$new.pem" "production/$new/node/tls.pem"
-  as "$owner" mv "$new.pem" machine/node/tls.pem
-  as "$owner" mv "$new.key" machine/node/tls.key
+  deliver "$owner" "$new.pem" node tls.pem
+  deliver "$owner" "$new.key" node tls.key
+  as "$owner" rm "$new".{pem,key}
   add_setting "$owner" "moved-to = \"$new\""
   start "$owner"
   wait_until_ready "$owner"
@@ -56,7 +64,8 @@ event_disk() {
   local owner=${1:-$picked}
   step "$owner loses its disk"
   crash "$owner" "$owner-signer"
-  as "$owner" rm -r machine/node/data machine/signer/signer
+  as "$owner" rm -r machine/node/data
+  as "$owner" find machine/signer/signer -mindepth 1 -delete
   deliver_genesis "$owner"
   # The command needs a quorum, and the hostile replica may not seem ready at first.
   if by_chance; then

@@ -18,7 +18,7 @@ close_work_folder() {
   # libfaketime leaves these behind when a process is killed.
   find /dev/shm -name '*faketime_*' -uid +$((first_user - 1)) -uid -$((first_user + 100)) -delete || true
   [ -z "${WORK:-}" ] || return 0
-  [ -z "${HAS_OWN_MOUNTS:-}" ] || umount "$work"/*/archive || true
+  ! is_planned archive || umount "$work"/*/archive || true
   rm -rf "$work"
 }
 
