@@ -68,7 +68,8 @@ internal sealed class WitnessedEpochs(ClientOptions options)
             return $"the replicas have another history than the genesis file: {Genesis.AskForRecentFile}";
         return _memory is null || latest.Epoch <= Listed
             ? null
-            : $"if the owners have reset the chain, or restored it to before epoch {latest.Epoch.Number}, delete {_memory.FilePath}";
+            : "the replicas may be down or starting; only if the members have reset the chain, "
+                + $"or restored it to before epoch {latest.Epoch.Number}, delete {_memory.FilePath}";
     }
 
     // A replica that has joined, or has new keys, passes through the earlier epochs while it catches up.

@@ -93,7 +93,10 @@ public sealed class CommandClient : IAsyncDisposable
         {
             socket?.Dispose();
             throw Explain(
-                endpoint, problem, "; check that it is a node's command port, and whether it requires TLS (--trust, --certificate)");
+                endpoint,
+                problem,
+                "; check that it is a node's command port, and whether it requires TLS (--trust, --certificate). "
+                + "For a provisioned node, pass your operator folder as --dir");
         }
         catch
         {

@@ -123,7 +123,7 @@ internal sealed record ArchiveFile(string Path, Height First, bool IsOpen)
         orderby number
         select number;
 
-    private static ArchiveFile? TryParse(string path) => System.IO.Path.GetExtension(path) is (Open or Finished) and var extension
+    public static ArchiveFile? TryParse(string path) => System.IO.Path.GetExtension(path) is (Open or Finished) and var extension
         && long.TryParse(System.IO.Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var first)
             ? new ArchiveFile(path, new Height(first), extension == Open)
             : null;

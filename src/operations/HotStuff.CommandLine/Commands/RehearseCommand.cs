@@ -34,7 +34,7 @@ internal sealed class RehearseCommand : FileCommand
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         var data = Path.GetFullPath(arguments.GetRequiredValue(_data));
         if (!OfflineState.HasStore(data))
-            throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory");
+            throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory, which this user can read");
 
         using var folder = ScratchDirectory.Create();
         var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, folder.PathOf(name)));

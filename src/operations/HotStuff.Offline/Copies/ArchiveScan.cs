@@ -19,7 +19,14 @@ internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress 
     {
         var files = ArchiveFile.BranchesOf(archive).SelectMany(ArchiveFile.In).ToList();
         if (files.Count == 0)
-            throw new StoreException($"{archive} is neither an archive nor a data directory");
+        {
+            // A wrong path is not damage: to continue without the copy would lose its commands.
+            var problem = $"{archive} is neither an archive nor a data directory";
+            throw EnclosedCopy.In(archive) is { } meant
+                ? new StoreException($"{problem}: name the copies in it, such as {meant}, or leave it out") { IsLocal = true }
+                : new StoreException(problem);
+        }
+
         foreach (var file in files.TakeWhile(_ => !copy.IsHopeless))
             copy.Try(() => Add(file));
         AddCommitProof();

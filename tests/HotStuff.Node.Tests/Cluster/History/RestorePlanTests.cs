@@ -124,6 +124,28 @@ public sealed class RestorePlanTests : IDisposable
         AssertReports("warning: bad is damaged or altered", Plan(damaged, BackupOf("good", Blocks[..5])));
     }
 
+    [Theory]
+    [InlineData("r0/000000000001.open", "r0")]
+    [InlineData("r0/daily-1.backup", "r0/daily-1.backup")]
+    [InlineData("daily-1.backup", "daily-1.backup")]
+    [InlineData("node/data/CURRENT", "node/data")]
+    public void A_folder_above_a_copy_fails_the_restore_and_the_error_names_the_copy(string file, string meant)
+    {
+        CreateInVolume(file);
+
+        var problem = Assert.Throws<StoreException>(() => Open("volume"));
+
+        Assert.Contains($"such as {Path.GetFullPath(Path.Combine(_files.Path, "volume", meant))},", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_remains_of_a_data_directory_do_not_fail_the_restore()
+    {
+        CreateInVolume("state/live/CURRENT");
+
+        Assert.EndsWith("is neither an archive nor a data directory", Open("volume").Problem, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_failure_of_this_machine_is_not_taken_for_damage_in_a_copy()
     {
@@ -304,6 +326,13 @@ public sealed class RestorePlanTests : IDisposable
         using (var file = File.Create(ArchiveFile.New(directory, blocks[0].Height).Path))
             Forgery.Write(file, ArchiveFile.FileType, Chain.Genesis.ChainId, records);
         return Open(name);
+    }
+
+    private void CreateInVolume(string name)
+    {
+        var file = new FileInfo(Path.Combine(_files.Path, "volume", name));
+        file.Directory!.Create();
+        File.WriteAllBytes(file.FullName, []);
     }
 
     private ChainCopy Open(string name)

@@ -166,6 +166,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         if [ $# -gt 0 ]; then
           touch restoring
           (cd "$caller" && runuser -u {NodeUser} -- {Program} {machine.RestoreArguments($"{Home}/node", $"{Home}/node/data")})
+          case " $* " in *" --lost-chain "*) echo "Draft that salvage in your own folder, with your genesis file and copies." ;; esac
         fi
         # Replicas that start without their data would begin a new history, and acknowledge commands in it.
         if [ -e restoring ] && ! [ -e node/data/CURRENT ]; then
