@@ -22,6 +22,7 @@ public sealed class InstallScriptTests : IDisposable
         Assert.Equal(
             $"""
             -u hotstuff -- /bin/sh restore good.backup --lost-chain --genesis {Home}/node/genesis.json --data {Home}/node/data --machine events
+            Draft that salvage in your own folder, with your genesis file and copies.
             systemctl daemon-reload
             systemctl enable --now hotstuff
 
