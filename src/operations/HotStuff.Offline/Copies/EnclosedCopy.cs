@@ -4,7 +4,13 @@ namespace HotStuff.Offline;
 internal static class EnclosedCopy
 {
     // Deep enough for node/data in a provisioned folder. Unreadable folders, such as lost+found, are skipped.
-    private static readonly EnumerationOptions Search = new() { RecurseSubdirectories = true, MaxRecursionDepth = 2 };
+    private static readonly EnumerationOptions Search = new()
+    {
+        RecurseSubdirectories = true,
+        MaxRecursionDepth = 2,
+        // Another member's links could form loops, or lead to this machine's private files.
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
 
     /// <summary>A backup, an archive or a data directory inside the folder; null if there is none.</summary>
     public static string? In(string folder)

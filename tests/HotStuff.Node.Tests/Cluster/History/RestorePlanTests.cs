@@ -138,6 +138,16 @@ public sealed class RestorePlanTests : IDisposable
         Assert.Contains($"such as {Path.GetFullPath(Path.Combine(_files.Path, "volume", meant))},", problem.Message, StringComparison.Ordinal);
     }
 
+    [PlatformFact(Needs.Unix)]
+    public void The_search_for_a_copy_inside_a_folder_follows_no_link()
+    {
+        CreateInVolume("private.backup");
+        var hostile = Directory.CreateDirectory(Path.Combine(_files.Path, "hostile")).FullName;
+        Directory.CreateSymbolicLink(Path.Combine(hostile, "link"), "../volume");
+
+        Assert.EndsWith("is neither an archive nor a data directory", Open("hostile").Problem, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_remains_of_a_data_directory_do_not_fail_the_restore()
     {
