@@ -51,7 +51,7 @@ event_join() {
 
 # A new replica has blocks only once the others have accepted its connections.
 follows() {
-  responds "$1" && tries "$1" hotstuff epoch status --genesis genesis.json --epoch "$draft_file" --json followers.json &&
+  responds "$1" && succeeds "$1" hotstuff epoch status --genesis genesis.json --epoch "$draft_file" --json followers.json &&
     jq -e 'any(.followers[]; .height > 0)' "$work/$1/followers.json" > /dev/null
 }
 
@@ -68,7 +68,7 @@ event_leave() {
   pass_on_trait "$owner"
 }
 
-may_be_switched_off() { tries alpha hotstuff epoch status --genesis genesis.json && [[ $said == *'may be switched off'* ]]; }
+may_be_switched_off() { succeeds alpha hotstuff epoch status --genesis genesis.json && [[ $said == *'may be switched off'* ]]; }
 
 event_observer() {
   local owner=observer-${#observers[@]}
