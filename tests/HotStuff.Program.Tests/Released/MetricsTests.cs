@@ -48,11 +48,20 @@ public sealed partial class MetricsTests(SingleNode node)
         ReleasedList.Holds("instruments.txt", instruments);
     }
 
+    // This node lacks the metrics of disks, archives and quotas. The web server's tests check that the manual lists what is served.
+    [Fact]
+    public void Every_documented_metric_keeps_its_name_and_type() => ReleasedList.Holds(
+        "documented-metrics.txt",
+        Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(row => $"{row.Groups["name"].Value} {row.Groups["type"].Value}"));
+
     private static void Fail() => throw new InvalidOperationException("counted by the runtime");
 
     // Whether it is observed or told makes no difference to who collects.
     private static string KindOf(Instrument instrument) =>
         instrument.GetType().Name.Split('`')[0].Replace("Observable", "", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"^\| `(?<name>[a-z0-9_]+)` \| (?<type>[a-z]+) \|", Options, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Row();
 
     [GeneratedRegex("^# TYPE (?<name>(hotstuff|dotnet)[^ ]*) (?<type>[a-z]+)", Options, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Type();
