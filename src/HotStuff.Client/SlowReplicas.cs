@@ -10,7 +10,7 @@ internal static class SlowReplicas
     // No attempt starts after this many first timeouts. One that waits for an epoch's proof takes longer than its own timeout.
     private const int LastStart = 4;
 
-    /// <summary>Whether so many validators are known to be down that waiting cannot yield a quorum.</summary>
+    /// <summary>Whether more than f validators are known to be down, so that waiting cannot yield a quorum.</summary>
     public static bool IsQuorumAbsent(EpochLinks replicas) => replicas.All.Count(link => !link.IsAbsent) < replicas.Committee.Quorum;
 
     /// <summary>Repeats an idempotent request with twice the timeout, while too few replicas respond in time.</summary>
