@@ -46,7 +46,7 @@ internal sealed class SignedHistory : IDisposable
             _justify = _epochs.Chain.History.Latest.Combine(vote, Shares(SignedBytes.Vote(Chain, vote))).Certificate!.Value;
             if (_archive.OpenBytes >= Archiver.DefaultFileBytes)
                 _archive.Finish();
-            _archive.Append(block, handover: null);
+            _archive.Append(block, handovers: []);
             _state.Execute(block);
             if (_state.IsSnapshotDue)
                 AppendCheckpoint(block);

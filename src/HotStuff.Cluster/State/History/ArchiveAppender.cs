@@ -42,8 +42,8 @@ internal sealed class ArchiveAppender : IDisposable
     /// <summary>The size of the open file; 0 if there is none.</summary>
     public long OpenBytes => _open?.Length ?? 0;
 
-    /// <summary>Appends a block. An opening block comes with the proof that the previous epoch has ended.</summary>
-    public void Append(Block block, Handover? handover)
+    /// <summary>Appends a block, after the proofs of the epochs that have ended since the last one.</summary>
+    public void Append(Block block, IEnumerable<Handover> handovers)
     {
         if (_open is null)
         {
@@ -53,7 +53,7 @@ internal sealed class ArchiveAppender : IDisposable
             _disk.FlushName(file.Path);
         }
 
-        if (handover is not null)
+        foreach (var handover in handovers)
             Append(RecordKind.Handover, HandoverCodec.Encode(handover));
         Append(RecordKind.Block, block.Encoded.Span);
         Last = block;

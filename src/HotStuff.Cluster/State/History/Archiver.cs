@@ -125,7 +125,8 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
             warn($"the archive lacks the blocks from the salvage to {oldest.Number - 1}, because this replica does not have them");
         if (block.Height != next || Files.OpenBytes >= FileBytes)
             Files.Finish();
-        Files.Append(block, block.IsOpening ? store.Handovers[(int)block.Epoch.Number - 1] : null);
+        // Epochs can also end in a gap. Without the handover of a restore there, the archive would seem to follow the lost history.
+        Files.Append(block, store.Handovers.Take((int)block.Epoch.Number).Skip((int)(Files.Last?.Epoch.Number ?? 0)));
         return block;
     }
 

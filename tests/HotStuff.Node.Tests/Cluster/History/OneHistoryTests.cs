@@ -210,6 +210,20 @@ public sealed class OneHistoryTests : IDisposable
         Assert.Equal(Chain.Kept[^1].Id, new RestorePlan(Chain.Genesis, [copy], new(), WorkProgress.None).History.Last.Id);
     }
 
+    [Fact]
+    public void An_archive_whose_replica_skipped_the_restore_with_a_snapshot_does_not_stay_in_the_lost_epoch()
+    {
+        var (blocks, lost) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
+        Archive("skipped", blocks, lost);
+        List<Block> kept = [.. Chain.Kept, Chain.Child(Chain.Kept[^1])];
+
+        var skipped = Archive("skipped", kept[^1..], Chain.Restored);
+
+        Assert.Contains("blocks 1 to 6 are committed", Audit(Chain.First, skipped, Archive("whole", Chain.Kept, Chain.Restored)), StringComparison.Ordinal);
+        using var copy = ChainCopy.Open(skipped, Chain.Genesis, WorkProgress.None);
+        Assert.Equal(Chain.Restored.End!.Statement, Assert.Single(copy.Handovers).End.Statement);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -238,7 +252,10 @@ public sealed class OneHistoryTests : IDisposable
     private string Archive(string name, List<Block> blocks, EpochChain epochs)
     {
         using var store = new MemoryStore(Chain.Genesis.ChainId);
-        store.Commit(blocks);
+        if (blocks is [var snapshot])
+            store.Restart(snapshot);
+        else
+            store.Commit(blocks);
         StoredHistory.Reconcile(store, epochs);
         var directory = Path.Combine(_files.Path, name);
         using var archiver = new Archiver(directory, Chain.Genesis, store, new KnownEpochs(Chain.Genesis, store.Handovers), _ => { });
