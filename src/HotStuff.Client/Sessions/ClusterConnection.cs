@@ -93,7 +93,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
         if (!Format.HasSignedCommands)
             return;
-        await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation));
+        await Task.WhenAny(Runtime.Relay(_quorum.Task), Runtime.Relay(Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation)));
         cancellation.ThrowIfCancellationRequested();
         Commands.RefreshGrant();
         Commands.Begin(ClientIdentity.Signed(_options, _heights));

@@ -17,7 +17,7 @@ internal static class ObserverNodeStatus
         try
         {
             var tried = Task.WhenAll(links.All.Select(link => options.Runtime.Relay(link.Tried)));
-            await Task.WhenAny(tried, Task.Delay(timeout / 2, options.TimeProvider, stop.Token));
+            await Task.WhenAny(tried, options.Runtime.Relay(Task.Delay(timeout / 2, options.TimeProvider, stop.Token)));
             var answers = await connection.Queries.StatusAsync(
                 links, includeDigest: false, timeout / 2, includeEvidence: false, cancellation);
             return [.. links.All.Zip(answers, (link, status) => new Follower(link.Target, status))];

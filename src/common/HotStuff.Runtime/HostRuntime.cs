@@ -48,8 +48,8 @@ internal class HostRuntime
     public virtual Task CancelAsync(CancellationTokenSource source) => source.CancelAsync();
 
     /// <summary>
-    /// The task to pass to WaitAsync, WhenAny or WhenAll in place of one with asynchronous continuations. They would complete on the thread
-    /// pool, even in a synchronization context.
+    /// The task to pass to WaitAsync, WhenAny or WhenAll in place of one with asynchronous continuations, such as a delay that can be
+    /// canceled. They would complete on the thread pool, even in a synchronization context.
     /// </summary>
     public virtual Task Relay(Task task) => task;
 

@@ -250,8 +250,10 @@ public sealed class ClientConnection
     private async Task PauseAsync()
     {
         // Timers count whole milliseconds, and a longer pause lets the reader handle several frames at once.
-        if (Pause is { Ticks: > 0 } pause)
-            await Task.WhenAny(Task.Delay(pause + TimeSpan.FromMilliseconds(20), _options.TimeProvider, _ending.Token));
+        if (Pause is not { Ticks: > 0 } pause)
+            return;
+        await Task.Delay(pause + TimeSpan.FromMilliseconds(20), _options.TimeProvider, _ending.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     // Allows a moment for sending the last frames, such as the reason why the client is rejected.
