@@ -32,7 +32,7 @@ internal sealed class CommittedChain(NodeWorld world)
     public void Committed(SimulatedNode node, Block block)
     {
         // A node derives the opening block itself, and a restore gives even a removed node the blocks of the backup.
-        if (!block.IsOpening && block.Epoch > _restoredEpoch
+        if (!block.IsOpening && block.Epoch > _restoredEpoch && !world.Accomplices.Contains(node.Address.Host)
             && world.Operator.Epochs.ElementAtOrDefault((int)block.Epoch.Number)?.HasRemoved(node.Id) == true)
         {
             world.Fail(Checks.CutOff, $"the removed {node.Id} has got height {block.Height.Number} of epoch {block.Epoch.Number}");

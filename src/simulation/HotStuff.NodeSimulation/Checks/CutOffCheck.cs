@@ -16,7 +16,7 @@ internal static class CutOffCheck
         world.PeerTraffic.Rules.Add(message =>
         {
             if (message.Stream.Owner == process && !sender.IsByzantine && IsConfidential(message.Manifest)
-                && removed.Find(node => node.Machine == message.To) is { } recipient)
+                && removed.Find(node => node.Machine == message.To) is { } recipient && !world.Accomplices.Contains(recipient.Address.Host))
             {
                 world.Fail(Checks.CutOff, $"{sender.Id} sends {message.Manifest} to the removed {recipient.Id}");
             }

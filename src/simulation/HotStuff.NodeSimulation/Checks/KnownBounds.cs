@@ -42,6 +42,8 @@ internal static class KnownBounds
             (Math.Max(1024, 2 * settings.Gateway.MaxPendingCommands), ["FairQueue._items"]),
             (8192, ["Mempool._committed", "Mempool._committedOrder", "RecentBatches._keys", "RecentBatches._order"]),
             (32_768, ["DigestCache._young", "DigestCache._old"]),
+            // The clients of six blocks, each with at most 512 batches.
+            (6 * 512, ["PromptClients._recent"]),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
             (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
             // The limit is in bytes, and the queued frames are batches and blocks.

@@ -129,6 +129,8 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
         {
             world.Note($"the owner of {node.Id} signs that {keys.Replica} is at {address.Host} in {time.Year}");
             world.Count("hostile notices");
+            if (keys.Replica == node.Id && address.Host != node.Address.Host)
+                world.Accomplices.Add(address.Host);
             return AddressNotice.Create(keys, world.Genesis.ChainId, address, time);
         }
     }

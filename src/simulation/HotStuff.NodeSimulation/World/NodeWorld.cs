@@ -68,6 +68,9 @@ internal sealed class NodeWorld
 
     public HostileMember? Member { get; set; }
 
+    /// <summary>The hosts to which a hostile validator has directed its own traffic. It can share what it receives with anybody.</summary>
+    public HashSet<string> Accomplices { get; } = new(StringComparer.Ordinal);
+
     public Genesis Genesis => Operator.Genesis;
 
     public IReadOnlyList<SimulatedNode> Nodes => _nodes;
