@@ -22,6 +22,14 @@ public sealed class ArchiveTests
         Assert.Equal(run.Trace, NodeWorld.Run(run.Seed, spec).Trace);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_archive_of_a_replica_that_misses_a_restore_to_before_some_epochs_passes_the_audit(int epochs) =>
+        (Scenario.Of(NodeFaults.LifeCycle) with { Script = MissTheSalvageAsync })
+            .With(plan => plan with { Events = [LifeEvent.Disaster], HasArchives = true, Mishap = Mishap.LostEpoch, LostEpochs = epochs, LostBlocks = 64 })
+            .HoldsWith("restores to before an epoch", "EpochJoinedAtCheckpoint", "audits");
+
     [Fact]
     public void The_export_equals_the_change_feed_with_retries_timers_and_an_upgrade_from_typed_format_2() =>
         (Scenario.Of(NodeFaults.LifeCycle) with { Replicas = 1 }).With(plan => plan with
@@ -124,4 +132,15 @@ public sealed class ArchiveTests
             });
         },
     };
+
+    private static async Task MissTheSalvageAsync(NodeWorld world)
+    {
+        var process = SimulatedProcess.Current;
+        await world.WaitAsync(process, () => world.Chain.History is null && world.Nodes[^1].Node is not null ? null : "the restore");
+        var start = world.Nodes[^1].ShutDown(losesPower: false);
+        await world.WaitAsync(process, () => world.Chain.History is null ? "the salvage" : null);
+        while (world.Nodes.SkipLast(1).Any(peer => peer.Drive.Blocks.OldestHeight.Number < 150))
+            await world.Workload.WorkAsync(process, blocks: 16);
+        start();
+    }
 }

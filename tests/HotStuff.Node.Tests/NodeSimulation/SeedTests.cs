@@ -84,7 +84,6 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Theory]
     [Trait("Run", "long")]
     [InlineData(5223, "a hostile validator announces a removed node's address as its own")]
-    [InlineData(7423, "a replica with a lost epoch in its archive skips the restore with a snapshot")]
     [InlineData(7552, "more than 100 clients have batches in a few blocks")]
     [InlineData(9902, "a client's connection ends while it is paused")]
     public void A_seed_with_a_rare_coincidence_holds(long seed, string coincidence)

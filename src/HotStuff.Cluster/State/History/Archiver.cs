@@ -84,7 +84,8 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         if (store.FindCommitted(committed < last.Height ? committed : last.Height) is { } stored)
             return stored.Height == last.Height ? stored.Id != last.Id : stored.Epoch > last.Epoch || IsOfLostEpoch(last, stored);
         // The replica has skipped that height with a snapshot.
-        return epochs.Chain.History.Excludes(last.Epoch, last.Height, last.Id) || HasForeignCertificate(last);
+        return last.Epoch > store.FindCommitted(committed)?.Epoch
+            || epochs.Chain.History.Excludes(last.Epoch, last.Height, last.Id) || HasForeignCertificate(last);
     }
 
     /// <summary>A restore can also give up later epochs than its own. The archive is read for that once in each history.</summary>
@@ -100,7 +101,7 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
             .Any(content => decoder.DecodeBlock(content) is { } archived && archived.Height == stored.Height && archived.Id != stored.Id);
     }
 
-    private bool HasForeignCertificate(Block block) => epochs.Chain.Find(block.Epoch) is { } epoch && epoch.Limits.HistoryId != default
+    private bool HasForeignCertificate(Block block) => epochs.Chain.Find(block.Epoch) is not null
         && (block.IsOpening
             ? epochs.Chain.UpTo(block.Epoch).End!.Statement.Opening != block.Id
             : block.CertifiesParent && !epochs.Chain.History.IsSigned(block.Justify));

@@ -49,7 +49,7 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
 
     /// <summary>
     /// Gives priority to the directories that follow the history into a later epoch, because only their last one can have abandoned blocks.
-    /// Call it after <see cref="Handovers"/>. The branches of a single archive are in that order already.
+    /// Call it after <see cref="Handovers"/>.
     /// </summary>
     public void OrderBy(ChainHistory history)
     {

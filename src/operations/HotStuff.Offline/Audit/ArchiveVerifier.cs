@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Offline;
@@ -62,7 +63,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
     /// <summary>Takes the end of an epoch, also ahead of its blocks. False if it is invalid.</summary>
     /// <exception cref="StoreException">It is a second end of its epoch.</exception>
     public bool Learn(Handover handover) => proofs.Epochs.Chain.ConflictWith(handover) is { } conflict
-        ? throw new StoreException(conflict)
+        ? throw new StoreException($"{conflict}; {Genesis.AskForRecentFile}")
         : proofs.Epochs.Follow(handover) || proofs.History.EndOf(handover.End.Epoch) == handover.End.Statement;
 
     /// <summary>Returns the number of blocks at the end that lack a commit proof.</summary>

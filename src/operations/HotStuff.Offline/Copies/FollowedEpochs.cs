@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Offline;
 
 /// <summary>
-/// The unverified handovers that the keeper of one copy has followed. An archive also holds the epochs that a restore gave up, before the
-/// salvage that replaces them.
+/// The unverified handovers that the keeper of one copy has followed. An archive also holds the epochs that a restore gave up, before those
+/// that replace them.
 /// </summary>
 internal sealed class FollowedEpochs
 {
@@ -15,7 +15,7 @@ internal sealed class FollowedEpochs
     public bool TryAdd(Handover handover)
     {
         var ended = handover.End.Epoch;
-        if (EpochChange.SalvageOf(handover.Change) is not null && _ends.GetValueOrDefault(ended)?.End.Statement != handover.End.Statement)
+        if (_ends.GetValueOrDefault(ended)?.End.Statement != handover.End.Statement)
         {
             while (_ends.Count > 0 && _ends.Keys[^1] >= ended)
                 _ends.RemoveAt(_ends.Count - 1);

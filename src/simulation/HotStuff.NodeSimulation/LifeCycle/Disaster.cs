@@ -33,7 +33,7 @@ internal sealed class Disaster(NodeWorld world)
             site.OptionsOf(Process, backup.Epochs) with { HistoryChanged = _ => _isClientTold = true });
         await SubmitAsync(survivor);
         _distributed = world.Operator.Distributed;
-        if (world.Plan.Mishap == Mishap.LostEpoch)
+        for (var lost = 0; world.Plan.Mishap == Mishap.LostEpoch && lost < world.Plan.LostEpochs; lost++)
             await world.Operator.ChangeAsync("an epoch that will be lost", NextEpoch.Draft(world.Operator.Current));
         if (world.Plan.Mishap is Mishap.Drill or Mishap.WithdrawnRestore && world.Member is { } member)
         {

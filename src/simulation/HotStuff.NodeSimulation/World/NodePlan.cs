@@ -89,6 +89,9 @@ internal sealed record NodePlan
     /// <summary>The blocks between the backup and the loss of a disaster.</summary>
     public required int LostBlocks { get; init; }
 
+    /// <summary>How many epochs begin after the backup with <see cref="Mishap.LostEpoch"/>.</summary>
+    public int LostEpochs { get; init; }
+
     /// <summary>Whether the chain comes back from a disaster at new addresses.</summary>
     public required bool LosesAddresses { get => field && Mishap != Mishap.RepeatedRestore; init; }
 
@@ -164,6 +167,7 @@ internal sealed record NodePlan
         {
             HasCrowd = spec.Service is null && NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(300),
             Mishap = spec.Service is null && dice.Chance(700) ? dice.Pick(Enum.GetValues<Mishap>()) : Mishap.None,
+            LostEpochs = dice.Between(1, 2),
         };
     }
 

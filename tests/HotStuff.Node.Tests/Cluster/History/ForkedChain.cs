@@ -36,10 +36,10 @@ internal sealed class ForkedChain
 
     public Genesis Trusting(EpochChain epochs) => Genesis.Trusting(epochs.Since(Epoch.Genesis));
 
-    public (List<Block> Blocks, EpochChain Epochs) End(List<Block> blocks, NextEpoch next)
+    public (List<Block> Blocks, EpochChain Epochs) End(List<Block> blocks, NextEpoch next, EpochChain? epochs = null)
     {
         var closing = Child(blocks[^1], next.ToChange(Genesis.Limits));
-        return ([.. blocks, closing, Block.Opening(Genesis.ChainId, closing)], First.EndAt(closing, next, Signers));
+        return ([.. blocks, closing, Block.Opening(Genesis.ChainId, closing)], (epochs ?? First).EndAt(closing, next, Signers));
     }
 
     public Block Child(Block parent, params CommandSegment[] batches) => Block.Create(

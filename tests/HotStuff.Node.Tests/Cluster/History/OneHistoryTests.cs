@@ -193,6 +193,7 @@ public sealed class OneHistoryTests : IDisposable
         var problem = Assert.Throws<StoreException>(() => Audit(Chain.First, Archive("one", blocks, epochs), Archive("other", Chain.Kept, Chain.Restored)));
 
         Assert.StartsWith("there are two conflicting histories", problem.Message, StringComparison.Ordinal);
+        Assert.Contains("--genesis-out", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -210,18 +211,44 @@ public sealed class OneHistoryTests : IDisposable
         Assert.Equal(Chain.Kept[^1].Id, new RestorePlan(Chain.Genesis, [copy], new(), WorkProgress.None).History.Last.Id);
     }
 
-    [Fact]
-    public void An_archive_whose_replica_skipped_the_restore_with_a_snapshot_does_not_stay_in_the_lost_epoch()
+    [Theory]
+    [InlineData(1, 7)]
+    [InlineData(1, 30)]
+    [InlineData(2, 7)]
+    [InlineData(2, 30)]
+    public void An_archive_whose_replica_skipped_the_restore_with_a_snapshot_does_not_stay_in_a_lost_epoch(int lostEpochs, int snapshot)
     {
-        var (blocks, lost) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
+        var (blocks, lost) = (Chain.Lost, Chain.First);
+        while (lost.Latest.Epoch.Number < lostEpochs)
+            (blocks, lost) = Chain.End(blocks, NextEpoch.Draft(lost.Latest), lost);
         Archive("skipped", blocks, lost);
-        List<Block> kept = [.. Chain.Kept, Chain.Child(Chain.Kept[^1])];
+        var (opening, certificate) = (Chain.Kept[^1], Chain.Certify(Chain.Kept[^1]));
+        var root = Block.Create(
+            Chain.Genesis.ChainId, opening.Epoch, opening.View.Next, new Height(snapshot), DateTimeOffset.UnixEpoch, default, certificate, [], [], true);
 
-        var skipped = Archive("skipped", kept[^1..], Chain.Restored);
+        var skipped = Archive("skipped", [root], Chain.Restored);
 
         Assert.Contains("blocks 1 to 6 are committed", Audit(Chain.First, skipped, Archive("whole", Chain.Kept, Chain.Restored)), StringComparison.Ordinal);
         using var copy = ChainCopy.Open(skipped, Chain.Genesis, WorkProgress.None);
         Assert.Equal(Chain.Restored.End!.Statement, Assert.Single(copy.Handovers).End.Statement);
+    }
+
+    [Fact]
+    public void An_archive_follows_a_second_restore_back_into_the_first_history()
+    {
+        var (blocks, first) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
+        var salvage = new Salvage(Salvage.FirstView.Next, first.End!.Opening) { IsExact = true };
+        var (returned, epochs) = Chain.End(blocks, NextEpoch.Draft(first.Latest, salvage: salvage), first);
+        var stopped = Archive("stopped", Chain.Kept, Chain.Restored);
+        Archive("twice", blocks, first);
+        Archive("twice", Chain.Kept, Chain.Restored);
+
+        var twice = Archive("twice", returned[^2..], epochs);
+
+        Assert.Contains("blocks 1 to 16 are committed", Audit(Chain.First, twice), StringComparison.Ordinal);
+        Assert.Contains("blocks 1 to 16 are committed", Audit(epochs, stopped, twice), StringComparison.Ordinal);
+        using var copy = ChainCopy.Open(twice, Chain.Genesis, WorkProgress.None);
+        Assert.Equal(returned[^1].Id, new RestorePlan(Chain.Genesis, [copy], new(), WorkProgress.None).History.Last.Id);
     }
 
     [Theory]
@@ -252,10 +279,9 @@ public sealed class OneHistoryTests : IDisposable
     private string Archive(string name, List<Block> blocks, EpochChain epochs)
     {
         using var store = new MemoryStore(Chain.Genesis.ChainId);
-        if (blocks is [var snapshot])
-            store.Restart(snapshot);
-        else
-            store.Commit(blocks);
+        if (blocks[0].Height.Number > 1)
+            store.Restart(blocks[0]);
+        store.Commit(blocks.FindAll(block => block.Height > store.CommittedHeight));
         StoredHistory.Reconcile(store, epochs);
         var directory = Path.Combine(_files.Path, name);
         using var archiver = new Archiver(directory, Chain.Genesis, store, new KnownEpochs(Chain.Genesis, store.Handovers), _ => { });
