@@ -14,15 +14,17 @@ internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Cont
 internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesis, Height first)
 {
     private readonly HistoryProofs _decoder = new(genesis);
-    private readonly Dictionary<string, List<Handover>> _handovers = new(StringComparer.Ordinal);
-    private List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
+    private readonly List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
 
     /// <summary>The height of the next block.</summary>
     public Height Next { get; private set; } = first;
 
+    /// <summary>Whether some directories may have abandoned blocks, so that hashes must choose the one that fills a gap.</summary>
+    public bool MayDiverge { get => field || _directories.Count > archives.Count(); set; }
+
     /// <exception cref="StoreException">A block is missing or unreadable.</exception>
     public IEnumerable<ArchivedRecord> ReadAll() => _directories.Exists(directory => ArchiveFile.In(directory).Count > 0)
-        ? Read(_directories.Count - 1, end: null)
+        ? Read(_directories, end: null)
         : throw new StoreException($"{_directories[^1]} has no archive files");
 
     /// <summary>The unverified handovers that the keepers of the archives have followed, by epoch.</summary>
@@ -33,8 +35,8 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         foreach (var archive in archives)
         {
             var followed = new FollowedEpochs();
-            foreach (var branch in ArchiveFile.BranchesOf(archive))
-                (_handovers[branch] = [.. ArchiveFile.In(branch).SelectMany(HandoversIn)]).ForEach(one => followed.TryAdd(one));
+            foreach (var handover in ArchiveFile.BranchesOf(archive).SelectMany(ArchiveFile.In).SelectMany(HandoversIn))
+                followed.TryAdd(handover);
             all.AddRange(followed.Handovers);
         }
 
@@ -47,39 +49,38 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         }
     }
 
-    /// <summary>
-    /// Gives priority to the directories that follow the history into a later epoch, because only their last one can have abandoned blocks.
-    /// Call it after <see cref="Handovers"/>.
-    /// </summary>
-    public void OrderBy(ChainHistory history)
-    {
-        _directories = [.. _directories[..^1].OrderBy(LastEpochOf), _directories[^1]];
-
-        Epoch LastEpochOf(string directory) =>
-            _handovers.GetValueOrDefault(directory)?.Find(one => history.EndOf(one.End.Epoch) != one.End.Statement)?.End.Epoch
-            ?? Enumerable.Reverse(ArchiveFile.In(directory))
-                .Select(file => file.ReadIntact(genesis).Last).FirstOrDefault(last => last is not null)?.Epoch ?? Epoch.Genesis;
-    }
-
     /// <summary>Reads up to, but excluding, the block at <paramref name="end"/>.</summary>
-    private IEnumerable<ArchivedRecord> Read(int directory, Height? end)
+    private IEnumerable<ArchivedRecord> Read(List<string> directories, Height? end)
     {
-        var files = directory < 0 ? [] : ArchiveFile.In(_directories[directory]).FindAll(file => !(file.First >= end));
+        if (directories is not [.. var earlier, var last])
+            throw Missing(end!.Value);
+        var files = ArchiveFile.In(last).FindAll(file => !(file.First >= end));
         // Files can overlap, and a later one can end sooner. So only those before the first needed one are skipped.
         foreach (var file in files.Skip(files.FindLastIndex(file => file.First <= Next && !file.IsOpen)))
         {
             using var stream = file.TryOpenToRead();
-            var records = stream is null ? ReadMoved(file, directory, end) : Read(file, stream, end);
-            foreach (var record in (file.First > Next ? Read(directory - 1, file.First) : []).Concat(records))
+            var records = stream is null ? ReadMoved(file, earlier, end) : Read(file, stream, end);
+            foreach (var record in (file.First > Next ? Read(PreferParentOf(file, earlier), file.First) : []).Concat(records))
                 yield return record;
         }
 
         if (!(Next < end))
             yield break;
-        if (directory < 0)
-            throw Missing(end!.Value);
-        foreach (var record in Read(directory - 1, end))
+        foreach (var record in Read(earlier, end))
             yield return record;
+    }
+
+    /// <summary>A directory has only one history. So one that has the block before a file has no abandoned block below it.</summary>
+    private List<string> PreferParentOf(ArchiveFile file, List<string> directories)
+    {
+        if (!MayDiverge || directories.Count < 2 || BlocksIn(file).FirstOrDefault() is not { Parent: var parent })
+            return directories;
+        return [.. directories.OrderBy(HasParent)];
+
+        bool HasParent(string directory) => ArchiveFile.In(directory).FindLast(one => one.First < file.First) is { } before
+            && BlocksIn(before).Any(block => block?.Id == parent);
+
+        IEnumerable<Block?> BlocksIn(ArchiveFile one) => one.IntactContents(RecordKind.Block).Select(_decoder.DecodeBlock);
     }
 
     private StoreException Missing(Height found) => new(
@@ -87,9 +88,9 @@ internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesi
         + $"blocks, or begin the audit with --backup and a backup of height {found.Number - 1} or later");
 
     /// <summary>Follows a file that has moved to cold storage since it was listed.</summary>
-    private IEnumerable<ArchivedRecord> ReadMoved(ArchiveFile listed, int directory, Height? end)
+    private IEnumerable<ArchivedRecord> ReadMoved(ArchiveFile listed, List<string> earlier, Height? end)
     {
-        var moved = _directories.Take(directory).SelectMany(ArchiveFile.In).LastOrDefault(file => file.First == listed.First) ?? listed;
+        var moved = earlier.SelectMany(ArchiveFile.In).LastOrDefault(file => file.First == listed.First) ?? listed;
         using var stream = moved.TryOpenToRead()
             ?? throw new StoreException($"{listed.Path} was moved or deleted during the audit: also name the directory that has it now");
         foreach (var record in Read(moved, stream, end))

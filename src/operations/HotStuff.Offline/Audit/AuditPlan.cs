@@ -54,21 +54,21 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     // The backup may be older than the trusted epochs, because the archive connects it to them.
     private static Genesis WithoutEpochs(Genesis genesis) => genesis.Trusting([]);
 
-    /// <summary>Most blocks are read from only one directory, so the epochs of all are compared first.</summary>
+    /// <summary>Most blocks are read from only one archive, so the epochs of all are compared first.</summary>
     private void LearnEpochs(EpochChain trusted, ArchiveReader reader, ArchiveVerifier verifier, KnownEpochs epochs)
     {
         foreach (var handover in trusted.Since(Epoch.Genesis))
             verifier.Learn(handover);
-        if (Archives is [var only] && ArchiveFile.BranchesOf(only).Count == 1)
+        if (Archives.Count == 1)
             return;
         foreach (var handover in reader.Handovers(Progress).Where(one => !IsOverruled(one)))
             verifier.Learn(handover);
-        reader.OrderBy(epochs.Chain.History);
+        reader.MayDiverge = epochs.Chain.All.Any(epoch => epoch.Salvage is not null);
 
         // A trusted restore explains a second end of its epoch. It may also have undone a restore to an earlier epoch.
         bool IsOverruled(Handover one) => trusted.Find(one.End.Epoch.Next)?.Salvage is not null
-            || (EpochChange.SalvageOf(one.Change) is not null
-                && trusted.All.Any(epoch => epoch.Epoch > one.End.Epoch && epoch.Salvage is not null));
+            || (EpochChange.SalvageOf(one.Change) is { } undone
+                && trusted.All.Any(epoch => epoch.Epoch > one.End.Epoch && epoch.Salvage?.View > undone.View));
     }
 
     private string Audit(Genesis genesis, KnownEpochs epochs, Block? start, AuditExecution? execution)

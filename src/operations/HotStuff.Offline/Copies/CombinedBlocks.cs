@@ -81,7 +81,7 @@ internal sealed class CombinedBlocks
         if (certificate.Statement.Phase == Phase.Status)
             return null;
         // The epochs that a restore gave up have other signatures, and may have higher numbers.
-        if ((_epochs.Find(certificate.Statement.Epoch) ?? _epochs.Latest).Limits.HistoryId != default)
+        if (_epochs.Latest.Limits.HistoryId != default)
             copy.Note($"its certificate of block {height.Number} is forged, or is of an epoch that was lost or that nothing proves");
         else if (!_epochs.History.Knows(certificate.Statement.Epoch))
             copy.Note(CombinedEpochs.Unknown(certificate.Statement.Epoch));

@@ -272,8 +272,7 @@ public sealed class ArchiveSafetyTests : IDisposable
 
     private static IEnumerable<BlockId> Read(params string[] archives)
     {
-        var reader = new ArchiveReader(archives, Chain.Genesis, new Height(1));
-        reader.OrderBy(Chain.First.History);
+        var reader = new ArchiveReader(archives, Chain.Genesis, new Height(1)) { MayDiverge = true };
         return reader.ReadAll().Select(record => record.Block?.Id).OfType<BlockId>();
     }
 

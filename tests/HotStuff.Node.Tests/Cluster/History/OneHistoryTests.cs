@@ -251,6 +251,19 @@ public sealed class OneHistoryTests : IDisposable
         Assert.Equal(returned[^1].Id, new RestorePlan(Chain.Genesis, [copy], new(), WorkProgress.None).History.Last.Id);
     }
 
+    [Fact]
+    public void An_audit_skips_the_branch_of_a_restore_that_was_repeated_from_a_later_block_of_the_same_epoch()
+    {
+        var salvage = new Salvage(Salvage.FirstView.Next, Chain.Certify(Chain.Lost[^1])) { IsExact = true };
+        var (repeated, epochs) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest, salvage: salvage));
+        Archive("twice", Chain.Lost, Chain.First);
+        Archive("twice", Chain.Kept, Chain.Restored);
+
+        var twice = Archive("twice", repeated[9..], epochs);
+
+        Assert.Contains("blocks 1 to 14 are committed", Audit(Chain.First, twice), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
