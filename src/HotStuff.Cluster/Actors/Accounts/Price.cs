@@ -22,6 +22,7 @@ internal static class Price
     private const double Byte = Command / 128;
     private const double Receipt = 10e-6;
     private const double Query = 20e-6;
+    private const double Trace = 5e-6;
 
     public static double Of(CommandSegment batch) => Batch + (Command * batch.Count) + (Byte * batch.Encoded.Length);
 
@@ -31,6 +32,9 @@ internal static class Price
 
     public static double OfQuery(long bytes, TimeSpan execution, bool isSigned) =>
         (isSigned ? Request : Query) + (Byte * bytes) + execution.TotalSeconds;
+
+    /// <summary>The context is only parsed. Honest clients send many, because they cannot see who else uses the budget.</summary>
+    public static double OfDroppedTrace(long bytes) => Trace + (Byte * bytes);
 
     public static double OfRequest(long bytes) => Request + (Byte * bytes);
 }

@@ -65,7 +65,7 @@ internal sealed class RequestDispatcher(
             (FrameType.KeyExchange, true) when handshake.MarksReceipts && Frame.TryParse(Parsers.KeyExchange, message, out var offer) =>
                 handshake.ExchangeKeys(offer),
             (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) =>
-                submit.TraceParent.IsEmpty ? OnSubmit(submit) : OnTraceParent(submit),
+                submit.TraceParent.IsEmpty ? OnSubmit(submit) : OnTraceParent(submit, message.Length),
             (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => OnQuery(query),
             (FrameType.Subscribe, true) when Frame.TryParse(Parsers.Subscribe, message, out var request) => OnSubscribe(request),
             (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => OnStatus(status),
@@ -168,12 +168,12 @@ internal sealed class RequestDispatcher(
         return null;
     }
 
-    private ClientDisconnect? OnTraceParent(Submit submit)
+    private ClientDisconnect? OnTraceParent(Submit submit, long bytes)
     {
         if (!_hasSession || !submit.Segment.IsEmpty || TraceParent.Read(submit.TraceParent.Span) is not { } parent)
             return ClientDisconnect.BadMessage;
         if (options.Traces?.TryExpect(connection.Address, Client, (long)submit.TracedSequence, parent) != true)
-            connection.ChargeOverhead(Price.OfRequest(submit.TraceParent.Length));
+            connection.ChargeOverhead(Price.OfDroppedTrace(bytes));
         return null;
     }
 

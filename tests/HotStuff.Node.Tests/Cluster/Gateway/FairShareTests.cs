@@ -55,6 +55,7 @@ public sealed class FairShareTests
         Assert.InRange(PartOfTime(new Load(Owner: null, Flood), new Load("alpha", 20)), 0.45, 0.55);
 
     [Fact]
+    [Trait("Run", "long")]
     public void Many_light_members_leave_a_heavy_one_a_quarter_of_what_they_do_not_use()
     {
         var light = Enumerable.Range(0, 30).Select(i => new Load($"light {i}", 1) { Ordering = 0 });

@@ -1,4 +1,5 @@
 using System.Net;
+using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
@@ -20,7 +21,7 @@ public sealed class OverheadTests
             limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { TimeProvider = time });
         using var flooder = await RawClient.GreetAsync(cluster);
         using var other = await RawClient.GreetAsync(cluster);
-        var oversized = new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(flooder.Segment(1, new byte[11]).Encoded.Span) };
+        var oversized = new Submit { Segment = ByteString.CopyFrom(flooder.Segment(1, new byte[11]).Encoded.Span) };
         var request = kind == "status"
             ? RawClient.Encode(FrameType.StatusRequest, new StatusRequest())
             : RawClient.Encode(FrameType.Submit, oversized);
@@ -54,6 +55,26 @@ public sealed class OverheadTests
         using var client = await RawClient.GreetAsync(cluster);
 
         Assert.Equal(0.25, accounts.ChargeOverhead(new Payer(Owner: null, IPAddress.Loopback), 2 * Price.Request).TotalSeconds, 0.001);
+    }
+
+    /// <summary>Each client is told that it may send 125 in a second, but others can use up the budget for traces.</summary>
+    [Theory]
+    [InlineData(0, 0.001, 0.005)]
+    [InlineData(10_000, 0.05, 0.06)]
+    public async Task Dropped_trace_contexts_take_little_of_the_overhead_unless_they_are_padded(int padding, double min, double max)
+    {
+        var accounts = new Accounts(new ManualTime());
+        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { Accounts = accounts });
+        using var client = await RawClient.GreetAsync(cluster);
+        var context = Submit.Parser.ParseFrom(new Welcome { HistoryId = ByteString.CopyFrom(new byte[padding]) }.ToByteArray());
+        context.TraceParent = ByteString.CopyFromUtf8(new string('a', 24));
+
+        await client.SendAsync([.. Enumerable.Repeat(RawClient.Encode(FrameType.Submit, context), 125).SelectMany(frame => frame)]);
+        await client.SendAsync(FrameType.StatusRequest, new StatusRequest());
+        Assert.Equal(FrameType.StatusReply, (await client.ReceiveAsync())?.Type);
+
+        var restOfSecond = accounts.MaxOverhead - (RequestDispatcher.HandshakeRequests * Price.Request);
+        Assert.InRange(accounts.ChargeOverhead(new Payer(Owner: null, IPAddress.Loopback), restOfSecond).TotalSeconds, min, max);
     }
 
     [Theory]
