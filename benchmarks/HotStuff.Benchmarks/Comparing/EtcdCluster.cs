@@ -53,7 +53,7 @@ internal sealed class EtcdCluster(ComparisonOptions options, CancellationToken c
         }
 
         if (Distance is { } distance)
-            await RequireDistantFollowerAsync(distance);
+            await Servers.UntilAsync(() => RequireDistantFollowerAsync(distance));
         _store = new LeanGrpcClient(At(_leader).Port);
         await Task.WhenAll(Enumerable.Range(0, Rows).Select(WriteAsync));
     }
@@ -106,13 +106,13 @@ internal sealed class EtcdCluster(ComparisonOptions options, CancellationToken c
         Servers.Start(options.Etcd, $"--name m{member} {urls} --initial-cluster {cluster} --logger zap --log-level error");
     }
 
-    // A follower asks the leader before a linearizable read.
+    // A follower asks the leader before a linearizable read. Until its peers have connected, it bypasses the proxy.
     private async Task RequireDistantFollowerAsync(TimeSpan distance)
     {
         var started = Stopwatch.GetTimestamp();
         await PostAsync(At(Last, "v3/kv/range"), new { Key = KeyOf(0) });
         if (_leader == Last || Stopwatch.GetElapsedTime(started) < 1.5 * distance)
-            throw new IOException("the last member of etcd is the leader, or its messages are not delayed");
+            throw new HttpRequestException("the last member of etcd is the leader, or its messages are not delayed");
     }
 
     private byte[] NextValue() => JsonSerializer.SerializeToUtf8Bytes(_lot with { Cents = NextBid() });
