@@ -98,6 +98,7 @@ public sealed class ChangeFeedTests
     [Theory]
     [InlineData(1)]
     [InlineData(50_000)]
+    [Trait("Run", "long")]
     public async Task The_start_of_a_version_is_a_change_with_the_rows_of_its_migration_unless_they_are_too_many(int rows)
     {
         var chain = new InMemoryClient(new Office(migratedRows: rows));

@@ -78,6 +78,7 @@ public sealed class SchemeContractTests
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("Run", "long")]
     public void Bad_shares_among_many_are_found_and_the_rest_make_a_certificate(string signatures)
     {
         var group = SchemeGroup.Of(signatures, 31);

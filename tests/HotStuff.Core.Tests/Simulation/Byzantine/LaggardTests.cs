@@ -37,6 +37,7 @@ public class LaggardTests
     /// proposes to only some replicas leaves one behind, which stays behind unless the others, who know of the commit, run their timers.
     /// </summary>
     [Fact]
+    [Trait("Run", "long")]
     public void A_complaint_wakes_idle_replicas_that_know_a_hidden_commit()
     {
         for (var (seed, woken) = (1, 0); woken < 3; seed++)

@@ -53,6 +53,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Protocols))]
+    [Trait("Run", "long")]
     public void Each_leader_in_turn_is_killed_replaced_and_restarted(string protocol)
     {
         Start(protocol, leaders: null);
