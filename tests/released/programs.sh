@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 
-[ $# -gt 0 ] || set -- beb443a c5f6b398 db3ea218 0b7eaef7
+[ $# -gt 0 ] || set -- beb443a c5f6b398 db3ea218 0b7eaef7 9e1f2267
 export DOTNET_CLI_UI_LANGUAGE=en NO_COLOR=1
 tool=src/HotStuff.Host/bin
 [ -x "$tool/Release/net10.0/hotstuff" ] || fail 'the program is not built (dotnet build -c Release)'
@@ -34,8 +34,8 @@ check_out() {
   local source=$files/$1 plugin=$files/$1/tests/HotStuff.Persistence.Tests
   mkdir "$source"
   git archive "$1" | tar -x -C "$source" || fail "the history lacks the commit $1 (git fetch --unshallow)"
-  rm -r "$source/src"
-  mkdir -p "$source/$(dirname "$tool")"
+  # The templates include the runtime settings.
+  find "$source/src" -type f ! -path '*/HotStuff.Host/RuntimeSettings.*' -delete
   ln -s "$PWD/$tool" "$source/$tool"
   sed -i -E -e '/src\/HotStuff\.(Host|Analyzers|Cluster\/buildTransitive)\//d' \
     -e "s|<ProjectReference Include=\"[./]*src/[^\"]*(HotStuff\.\w+)\.csproj\"|<PackageReference Include=\"\1\" VersionOverride=\"$version\"|" \
@@ -64,7 +64,7 @@ run_tests() {
 projects=()
 for commit in "$@"; do
   check_out "$commit"
-  for project in "$commit"/tests/HotStuff.{Samples,Persistence}.Tests; do
+  for project in "$commit"/tests/HotStuff.{Samples,Persistence,PublicApi}.Tests; do
     [ -d "$files/$project" ] || continue
     quietly dotnet build -c Release -p:RunAnalyzersDuringBuild=false "$files/$project"
     projects+=("$project")
