@@ -80,12 +80,16 @@ public sealed class PidFileTests : IDisposable
     {
         // The parent becomes a program that never reaps its children.
         using var parent = TestProcess.Start(
-            new ProcessStartInfo("/bin/sh", ["-c", "sleep 60 & echo $!; exec sleep 60"])
+            new ProcessStartInfo("/bin/sh", ["-c", "sleep 60 & echo $!; exec cat"])
             {
+                RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 UseShellExecute = false,
             });
         var id = int.Parse((await parent.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
+        // Until cat answers, the shell may still reap the child.
+        await parent.StandardInput.WriteLineAsync("ready");
+        Assert.Equal("ready", await parent.StandardOutput.ReadLineAsync());
         using (var child = Process.GetProcessById(id))
         {
             PidFile.Write(_directory.File("pid"), child);
