@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
@@ -12,7 +13,7 @@ public sealed class SignerServerTests : IDisposable
 
     private readonly TestDirectory _directory = new();
     private readonly TestChain _chain = TestChain.Of(4);
-    private readonly List<string> _log = [];
+    private readonly ConcurrentQueue<string> _log = new();
     private SignerServer? _server;
     private RemoteSigner? _signer;
 
@@ -276,7 +277,7 @@ public sealed class SignerServerTests : IDisposable
         _signer = await OpenAsync(AccessTo(address, await File.ReadAllTextAsync(token)));
         var complaint = SignedBytes.Complaint(_chain.Id, TestChain.Giving(1));
         Assert.Equal(_chain.Signers[2].SignShare(complaint), _signer.SignShare(complaint));
-        Assert.Contains($"turned a caller away that does not have the token in {token} (1 so far)", _log);
+        await Eventually.Holds(() => _log.Contains($"turned a caller away that does not have the token in {token} (1 so far)", StringComparer.Ordinal));
     }
 
     [PlatformFact(Needs.Unix)]
@@ -298,7 +299,7 @@ public sealed class SignerServerTests : IDisposable
 
         var refused = await Assert.ThrowsAsync<SignerUnavailableException>(() => AccessTo(address).ConnectAsync(default));
         Assert.Equal($"the signer at {address} requires a token, but this node has none (hotstuff.signer.token-file)", refused.Message);
-        Assert.Contains($"turned a caller away that does not have the token in {token} (1 so far)", _log);
+        await Eventually.Holds(() => _log.Contains($"turned a caller away that does not have the token in {token} (1 so far)", StringComparer.Ordinal));
 
         string[] files = [Path.Combine("elsewhere", "genesis.json"), _directory.File("replica.key")];
         _signer = await OpenAsync(AccessTo(address) with { Files = files });
@@ -408,9 +409,5 @@ public sealed class SignerServerTests : IDisposable
 
     private SignerServer Serve(SignerAddress address, string? tokenFile = null) => SignerServer.Start(
         new SignerOptions(_chain.Genesis, KeyFile, _directory.File("record"), address, tokenFile),
-        line =>
-        {
-            lock (_log)
-                _log.Add(line);
-        });
+        _log.Enqueue);
 }
