@@ -74,7 +74,10 @@ internal sealed class ChangeStream(
         // The kernel would buffer megabytes for each subscriber that does not read. Once its memory for TCP is used up, it slows down
         // every connection of the machine, including those between replicas.
         if (http.Features.Get<IConnectionSocketFeature>() is { } connection)
-            TcpPort.KeepLittleUnsent(connection.Socket);
+        {
+            TcpSetup.KeepLittleUnsent(connection.Socket);
+            TcpSetup.Apply(connection.Socket);
+        }
 
         var feed = SharedFeed.Join(_client);
         try

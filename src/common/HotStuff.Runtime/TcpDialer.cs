@@ -75,8 +75,8 @@ internal static class TcpDialer
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            socket.NoDelay = true;
             await socket.ConnectAsync(address, port, cancellation).ConfigureAwait(false);
+            TcpSetup.Apply(socket);
             // Linux can connect an unused ephemeral port to itself, which blocks later listeners.
             return new IPEndPoint(address, port).Equals(socket.LocalEndPoint)
                 ? throw new SocketException((int)SocketError.ConnectionRefused)

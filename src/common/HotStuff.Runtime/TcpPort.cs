@@ -77,30 +77,6 @@ internal sealed class TcpPort : IListener
 
     public void Dispose() => _sockets.ForEach(socket => socket.Dispose());
 
-    /// <summary>Disables Nagle's algorithm, and enables keep-alive to detect a peer that vanishes silently.</summary>
-    public static void Prepare(Socket socket)
-    {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-    }
-
-    /// <summary>
-    /// Limits the unsent bytes in the kernel's buffer, where urgent frames cannot overtake them (TCP_NOTSENT_LOWAT; not on Windows).
-    /// </summary>
-    public static void KeepLittleUnsent(Socket socket)
-    {
-        const int Bytes = 64 * 1024;
-        try
-        {
-            if (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())
-                socket.SetRawSocketOption((int)ProtocolType.Tcp, OperatingSystem.IsLinux() ? 25 : 0x201, BitConverter.GetBytes(Bytes));
-        }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // The option is not essential, or the connection has already closed.
-        }
-    }
-
     private async Task AcceptAsync(Socket listening, Action<Socket, IPEndPoint> accepted, TimeProvider time, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -124,8 +100,8 @@ internal sealed class TcpPort : IListener
     {
         try
         {
-            Prepare(socket);
-            return (IPEndPoint)socket.RemoteEndPoint!;
+            TcpSetup.Apply(socket);
+            return socket.Connected ? (IPEndPoint)socket.RemoteEndPoint! : throw new SocketException((int)SocketError.NotConnected);
         }
         catch (SocketException)
         {

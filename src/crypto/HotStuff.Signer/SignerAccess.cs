@@ -92,7 +92,6 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
         var socket = await TcpDialer.ConnectAsync(address.Host, address.Port, cancellation).ConfigureAwait(false);
         try
         {
-            SignerAddress.Remote.Prepare(socket);
             return StreamOf(socket);
         }
         catch

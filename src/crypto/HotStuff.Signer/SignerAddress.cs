@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace HotStuff.Signer;
@@ -46,16 +45,6 @@ internal abstract record SignerAddress
     public sealed record Remote(string Host, int Port) : SignerAddress
     {
         public bool IsOfThisMachine => Host == "localhost" || (IPAddress.TryParse(Host, out var address) && IPAddress.IsLoopback(address));
-
-        /// <summary>Disables Nagle's algorithm, and sets keep-alive to detect a dead peer within 30 seconds.</summary>
-        public static void Prepare(Socket socket)
-        {
-            socket.NoDelay = true;
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-        }
 
         public override string ToString() => HostNames.WithPort(Host, Port);
     }

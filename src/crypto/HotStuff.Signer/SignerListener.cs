@@ -82,7 +82,6 @@ internal sealed class SignerListener : IDisposable
         connection.WriteTimeout = (int)Bound.TotalMilliseconds;
         if (_address is SignerAddress.Local)
             return connection;
-        SignerAddress.Remote.Prepare(connection.Socket);
         using var bound = new CancellationTokenSource(Bound);
         return await SignerHandshake.AcceptAsync(connection, _certificate.Current, _token, bound.Token).ConfigureAwait(false);
     }

@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Transport;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace HotStuff.Web;
@@ -26,6 +27,8 @@ internal sealed class HttpConnections(TimeProvider time)
 
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
+        if (connection.Features.Get<IConnectionSocketFeature>() is { } accepted)
+            TcpSetup.Apply(accepted.Socket);
         var opened = new Connection(connection, time.GetTimestamp());
         _open.TryMakeRoom();
         _open.Add(opened);

@@ -76,7 +76,7 @@ internal sealed class SocketConnection : ConnectionHandle
     public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
     {
         if (!_keepsLittleUnsent && Socket is not null)
-            TcpPort.KeepLittleUnsent(Socket);
+            TcpSetup.KeepLittleUnsent(Socket);
         _keepsLittleUnsent = true;
         _sender.SendLater(envelope, frame, urgency, mayCut, among);
     }

@@ -82,7 +82,6 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         {
             using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
             socket = await TcpDialer.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
-            TcpPort.Prepare(socket);
             var secured = _security is null
                 ? new SecuredConnection(new NetworkStream(socket, ownsSocket: true))
                 : await _security.SecureOutboundAsync(socket, remoteAddress, timeout.Token);
