@@ -51,6 +51,7 @@ public sealed record ClientOptions
     public ClientId? ClientId { get; init; }
 
     /// <summary>Maximum commands in flight; further ones wait. At least 1, capped by the chain's client window.</summary>
+    /// <remarks>Beyond 128 KiB, the bytes in flight are limited to about what the chain answers in <see cref="ResendAfter"/>.</remarks>
     public int MaxOutstanding { get; init; } = 4096;
 
     /// <summary>Maximum commands per batch. At least 1, capped by the replicas' limit.</summary>

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Passes submitted commands to the batcher in order. Commands wait here while the window is full or a session starts. Not thread-safe.
+/// Passes submitted commands to the batcher in order. Commands wait here while a window is full or a session starts. Not thread-safe.
 /// </summary>
 internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window, CommandBatcher batcher, TickTimer ticks)
 {
@@ -21,7 +21,7 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
 
     public void Add(ReadOnlyMemory<byte> command, TaskCompletionSource<CommandResult> completion)
     {
-        if (MayAppend && window.Room > 0)
+        if (MayAppend && batcher.HasCapacity)
             batcher.Append(command, completion, tag: 0, index: 0);
         else
             Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
@@ -30,9 +30,9 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
     /// <summary>Returns the submission if some of its commands have to wait; otherwise null.</summary>
     public Submission? AddMany(ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag)
     {
-        var admitted = MayAppend ? Math.Min(window.Room, commands.Length) : 0;
-        for (var i = 0; i < admitted; i++)
-            batcher.Append(commands.Span[i], sink, tag, i);
+        var admitted = 0;
+        for (; MayAppend && admitted < commands.Length && batcher.HasCapacity; admitted++)
+            batcher.Append(commands.Span[admitted], sink, tag, admitted);
         if (admitted == commands.Length)
             return null;
 
@@ -49,7 +49,7 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
         {
             var isCanceled = submission.Owner is TaskCompletionSource<CommandResult> { Task.IsCompleted: true };
             var isUnwanted = isCanceled || submission.IsAbandoned;
-            while (!isUnwanted && submission.Admitted < submission.Commands.Length && window.Room > 0)
+            while (!isUnwanted && submission.Admitted < submission.Commands.Length && batcher.HasCapacity)
             {
                 batcher.Append(submission.Commands.Span[submission.Admitted], submission.Owner, submission.Tag, submission.Admitted);
                 submission.Admitted++;

@@ -95,6 +95,8 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
 
     public int Count { get; private set; }
 
+    public int Size => Count == 0 ? 0 : _length;
+
     public int SizeWith(ReadOnlyMemory<byte> command) =>
         (Count == 0 ? identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
 

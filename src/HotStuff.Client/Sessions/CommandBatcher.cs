@@ -21,6 +21,9 @@ internal sealed class CommandBatcher(
     /// <summary>The identity of the current session; null before the first session.</summary>
     public ClientIdentity? Identity => _identity;
 
+    /// <summary>Whether the limits on the commands and on the bytes in flight allow another command, of any size.</summary>
+    public bool HasCapacity => window.Room > 0 && sender.FreeBytes > (_builder?.Size ?? 0);
+
     /// <summary>Switches to a new session. Its first command opens it at the replicas, unless <see cref="OpenSession"/> has.</summary>
     public void SwitchTo(ClientIdentity identity)
     {
@@ -74,7 +77,7 @@ internal sealed class CommandBatcher(
         sender.SendNew();
         if (_builder is not { Count: > 0 })
             return;
-        var linger = window.Room > 0 ? _policy.LingerOf(_builder.Count, window.InFlight, sender.InFlight) : TimeSpan.Zero;
+        var linger = HasCapacity ? _policy.LingerOf(_builder.Count, window.InFlight, sender.InFlight) : TimeSpan.Zero;
         if (linger > TimeSpan.Zero)
             Linger(linger);
         else if (window.IsAlone)

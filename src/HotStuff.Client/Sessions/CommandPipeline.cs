@@ -266,8 +266,8 @@ internal sealed class CommandPipeline : IDisposable
             }
 
             _admission.AbandonTimedOut(deliveries);
-            _admission.Admit();
             _sender.SendDue();
+            _admission.Admit();
         }
 
         deliveries.Flush(_delivering);

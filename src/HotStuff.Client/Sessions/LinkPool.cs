@@ -141,7 +141,7 @@ internal sealed class LinkPool : IAsyncDisposable
     /// neighbours may fail together. Slow replicas are tried after the others, as are replicas in an earlier epoch, which accept no
     /// commands. <paramref name="avoid"/> comes last.
     /// </remarks>
-    public ReplicaLink? Send(Submit message, int copies, ReplicaLink? avoid, bool toProposer)
+    public ReplicaLink? Send(Func<ReplicaLink, bool> trySend, int copies, ReplicaLink? avoid, bool toProposer)
     {
         var (all, committee, now) = (_current.All, _current.Committee, _options.TimeProvider.GetTimestamp());
         var avoided = avoid is null ? -1 : _current.PositionOf(avoid);
@@ -157,13 +157,13 @@ internal sealed class LinkPool : IAsyncDisposable
         {
             var position = order?[i % all.Length] ?? (first + i) % all.Length;
             var isLate = all[position].ClaimedEpoch < _current.Epoch || IsSlow(all[position], now);
-            if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
+            if (position == avoided || isLate != (i >= all.Length) || !trySend(all[position]))
                 continue;
             sent++;
             last = position;
         }
 
-        if (sent < copies && avoided >= 0 && all[avoided].TrySubmit(message))
+        if (sent < copies && avoided >= 0 && trySend(all[avoided]))
             last = avoided;
         if (last < 0)
             return null;
@@ -172,6 +172,9 @@ internal sealed class LinkPool : IAsyncDisposable
             _last = last;
         return all[last];
     }
+
+    /// <summary>The gateways that <see cref="Send"/> tries last because of their latency. Not thread-safe.</summary>
+    public List<ReplicaLink> SlowGateways(long now) => [.. _current.All.Where(link => IsSlow(link, now))];
 
     public async ValueTask DisposeAsync()
     {

@@ -101,6 +101,9 @@ internal sealed class ReplicaLink(
 
     private bool IsAuthenticated => _genesis.Limits.Format.AuthenticatesConnections;
 
+    /// <summary>The send queue of the current connection; null unless the link is up.</summary>
+    public FrameSender? Sender => _connection?.Sender;
+
     public bool TrySend(FrameType type, IMessage message) => _connection?.Sender.TrySend(type, message) ?? false;
 
     /// <inheritdoc cref="FrameSender.TrySendSoon"/>

@@ -1,6 +1,3 @@
-using HotStuff.ClientProtocol;
-using HotStuff.Consensus;
-
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Sends batches, and retries them until they are answered. Not thread-safe.</summary>
@@ -9,6 +6,7 @@ namespace HotStuff.Client.Sessions;
 /// from their client table or delay. So a retry uses little bandwidth between replicas. The rules:
 /// <list type="bullet">
 /// <item>Each timeout doubles the next timeout and the number of recipients.</item>
+/// <item>No batch times out before the bytes in flight have had time to drain. No send queue gets a retry while it holds a copy.</item>
 /// <item>If the gateway disconnects, another takes over at once. In a new epoch, every replica gets a retry at once.</item>
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
@@ -22,6 +20,10 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     private readonly RetryTimer _timer = new(options);
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
+    private readonly CongestionWindow _congestion = new(options);
+
+    // The sum of PendingSegment.ChargedBytes.
+    private long _chargedBytes;
 
     public long Sent { get; private set; }
 
@@ -33,6 +35,9 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// <inheritdoc cref="RetryTimer.MinLatency"/>
     public TimeSpan MinLatency => _timer.MinLatency;
 
+    /// <summary>The unused part of the <see cref="CongestionWindow"/>; negative if it is exceeded.</summary>
+    public long FreeBytes => _congestion.Bytes - _chargedBytes;
+
     public ClientIdentity? Identity { get; set; }
 
     private IEnumerable<PendingSegment> Unanswered => _pending.Where(segment => segment.Undecided > 0);
@@ -41,6 +46,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     {
         _pending.Add(segment);
         _new.Add(segment);
+        Charge(segment, segment.BytesInFlight);
         ticks.TickSoon();
     }
 
@@ -59,22 +65,34 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// <summary>Sends the batches that are due, oldest first.</summary>
     public void SendDue()
     {
-        if (_pending.Count > 0)
-            ticks.TickSoon();
+        if (_pending.Count == 0)
+            return;
+        ticks.TickSoon();
         var now = _time.GetTimestamp();
+        var drain = _congestion.TimeToDrain(Unanswered.Sum(segment => segment.BytesInFlight));
+        var slow = links.SlowGateways(now);
         foreach (var segment in Unanswered)
         {
+            var waited = _time.GetElapsedTime(segment.SentAt, now);
             if (segment.NeedsGatewayAt <= now)
                 SendToGateway(segment);
-            else if (segment.NeedsGatewayAt is null && _time.GetElapsedTime(segment.SentAt, now) >= _timer.TimeoutAfter(segment.Timeouts))
+            else if (segment.NeedsGatewayAt is null && waited >= drain && waited >= _timer.TimeoutAfter(segment.Timeouts))
                 Retry(segment);
+
+            // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
+            Charge(segment, segment is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : segment.BytesInFlight);
         }
     }
 
     /// <summary>Records the latency of a batch whose commands are all decided.</summary>
     public void Answered(PendingSegment segment)
     {
-        _timer.RecordLatency(_time.GetElapsedTime(segment.CreatedAt));
+        var latency = _time.GetElapsedTime(segment.CreatedAt);
+        _timer.RecordLatency(latency);
+        // A batch that failed with its session says nothing about the network.
+        if (_pending.Count > 0)
+            _congestion.Record(segment.Message.Segment.Length, segment.LoadAtSend, latency);
+        Charge(segment, 0);
         EndAssignment(segment);
     }
 
@@ -90,7 +108,10 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     {
         if (segment.Gateway != from || segment.NeedsGatewayAt is not null)
             return false;
-        var wait = Math.Max(MinPostponement.TotalSeconds, Math.Min(retryAfter.TotalSeconds, options.ResendAfter.TotalSeconds));
+        // Back off only when every replica may have had its turn, so that faulty ones cannot cause it.
+        var backoff = MinPostponement.TotalSeconds * Math.Pow(2, ++segment.Postponements - links.Current.Committee.Size);
+        var wanted = Math.Max(retryAfter.TotalSeconds, backoff);
+        var wait = Math.Max(MinPostponement.TotalSeconds, Math.Min(wanted, options.ResendAfter.TotalSeconds));
         segment.NeedsGatewayAt = _time.GetTimestamp() + (long)(wait * _time.TimestampFrequency);
         return true;
     }
@@ -105,9 +126,12 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// <summary>Retries the batches of earlier epochs at a replica in the client's epoch: its earlier answers no longer count.</summary>
     public void ResendTo(ReplicaLink link)
     {
+        // A replica that is behind gets its copies when it enters the epoch.
+        if (link.ClaimedEpoch < links.Current.Epoch)
+            return;
         foreach (var segment in Unanswered.Where(segment => segment.Gateway is not null && segment.SentIn < links.Current.Epoch))
         {
-            if (link.TrySubmit(segment.AsRetry()))
+            if (segment.TryRetryAt(link))
                 Resends++;
         }
     }
@@ -136,7 +160,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         var (now, isFirst) = (_time.GetTimestamp(), segment.Gateway is null);
         if (!isFirst)
             Identity?.Refresh(segment);
-        if (links.Send(segment.Message, copies: 1, segment.Gateway, toProposer: isFirst && IsAlone(segment)) is not { } gateway)
+        if (links.Send(segment.TrySendTo, copies: 1, segment.Gateway, toProposer: isFirst && IsAlone(segment)) is not { } gateway)
         {
             segment.NeedsGatewayAt = now;
             return;
@@ -145,6 +169,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         if (isFirst)
         {
             segment.SentIn = links.Current.Epoch;
+            segment.LoadAtSend = _chargedBytes;
             Sent++;
         }
         else
@@ -163,11 +188,18 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     {
         Identity?.Refresh(segment);
         var copies = (int)Math.Min(Math.Pow(2, segment.Timeouts + 1), links.Current.Committee.Size);
-        if (links.Send(segment.AsRetry(), copies, segment.Gateway, toProposer: false) is null)
+        if (links.Send(segment.TryRetryAt, copies, segment.Gateway, toProposer: false) is null)
             return;
         Resends++;
         segment.Timeouts++;
+        segment.Copies = copies;
         segment.SentAt = _time.GetTimestamp();
+    }
+
+    private void Charge(PendingSegment segment, long bytes)
+    {
+        _chargedBytes += bytes - segment.ChargedBytes;
+        segment.ChargedBytes = bytes;
     }
 
     private void EndAssignment(PendingSegment segment)
@@ -181,58 +213,4 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// changes before a batch arrives, so the replicas share the work.
     /// </summary>
     private bool IsAlone(PendingSegment segment) => _pending.TrueForAll(other => other == segment || other.Undecided == 0);
-}
-
-/// <summary>A batch with undecided commands. Times are TimeProvider timestamps.</summary>
-internal sealed class PendingSegment(long firstSequence, int count, Submit message, long createdAt)
-{
-    public long FirstSequence { get; } = firstSequence;
-
-    public int Count { get; } = count;
-
-    public int Undecided { get; set; } = count;
-
-    /// <summary>Always the same commands, signed again before they expire.</summary>
-    public Submit Message { get; set; } = message;
-
-    /// <summary>The commands' digest; zero if they are unsigned.</summary>
-    public Digest Commands { get; init; }
-
-    /// <summary>The last height at which a block may order the commands.</summary>
-    public Height ValidUntil { get; set; } = new(long.MaxValue);
-
-    public long CreatedAt { get; } = createdAt;
-
-    /// <summary>The replica that received the latest copy not marked as a retry; null before the first send.</summary>
-    public ReplicaLink? Gateway { get; set; }
-
-    public GatewayLatency.Assignment? Assignment { get; set; }
-
-    /// <summary>When to send the batch to a new gateway; null while its gateway holds it.</summary>
-    public long? NeedsGatewayAt { get; set; } = createdAt;
-
-    /// <summary>Start of the current wait for an answer.</summary>
-    public long SentAt { get; set; }
-
-    /// <summary>How many times the batch has timed out.</summary>
-    public int Timeouts { get; set; }
-
-    public bool WasOverloaded { get; set; }
-
-    /// <summary>Whether the batch exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
-    public bool HasTimedOut { get; set; }
-
-    /// <summary>The client's epoch at the first send.</summary>
-    public Epoch SentIn { get; set; }
-
-    /// <summary>Committee positions that rejected the batch permanently.</summary>
-    public ReplicaSet RefusedBy;
-
-    /// <summary>The client's executed height when it sent the batch. A replica below it may not know the session's grant.</summary>
-    public Height SentAfter { get; set; }
-
-    /// <summary>The latest denial of each committee position that would not order the batch; null before the first.</summary>
-    public Dictionary<int, (string Reason, bool IsFinal)>? Denials { get; set; }
-
-    public Submit AsRetry() => new() { Segment = Message.Segment, Retry = true };
 }

@@ -13,6 +13,12 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
 
     private bool _isWakeQueued;
 
+    /// <summary>The end of the frames that are queued now. During a write it may be too early, but never too late.</summary>
+    public QueuePosition End => new(this, TakenBytes + QueuedBytes);
+
+    /// <summary>Whether frames before that position are still in this queue.</summary>
+    public bool Holds(QueuePosition position) => position.Queue == this && TakenBytes < position.Offset;
+
     /// <summary>Sends or queues a frame; false if full or closed.</summary>
     public bool TrySend(FrameType type, IMessage message) => TrySend(new Outgoing(type, message, message.CalculateSize())) == Sent.Taken;
 
@@ -52,6 +58,9 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
         public void WriteTo(IBufferWriter<byte> destination) => Frame.Write(destination, type, message, messageSize);
     }
 }
+
+/// <summary>A position in the bytes that a connection sends.</summary>
+internal sealed record QueuePosition(FrameSender Queue, long Offset);
 
 /// <summary>Thread-safe byte counters over all connections.</summary>
 internal sealed class Traffic

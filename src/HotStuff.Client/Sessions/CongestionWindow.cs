@@ -1,0 +1,45 @@
+namespace HotStuff.Client.Sessions;
+
+/// <summary>Limits the bytes in flight, so that a backlog waits in the client and not in the network. Not thread-safe.</summary>
+/// <remarks>
+/// The window tends towards the bytes that the chain answers within a target latency. It is driven by results, which f+1 replicas confirm,
+/// so it also covers queues that the client cannot see: in the kernel, in routers and between replicas. A late batch takes at most its own
+/// size from the window, so the batches of honest gateways outweigh those of a faulty one.
+/// </remarks>
+internal sealed class CongestionWindow(ClientOptions options)
+{
+    /// <summary>About what a member gets committed in a second if four have uplinks of 5 Mbit/s.</summary>
+    public const int MinBytes = 128 * 1024;
+
+    // The most that an answered byte adds to the window.
+    private const int MaxGain = 3;
+
+    // On a fast network, the window grows to this multiple of the bytes in flight.
+    private const int Headroom = 2;
+
+    private const int LatenciesInTarget = 3;
+
+    // In multiples of ResendAfter. A client that joins an overloaded chain has never seen its latency without queues.
+    private const int MaxTarget = 4;
+
+    private readonly double _minTarget = ClientOptions.ForTimer(options.ResendAfter).TotalSeconds;
+    private double? _lowestLatency;
+
+    public long Bytes { get; private set; } = MinBytes;
+
+    private double TargetSeconds => Math.Clamp(LatenciesInTarget * (_lowestLatency ?? 0), _minTarget, MaxTarget * _minTarget);
+
+    /// <summary>Records the answer to a batch, with which <paramref name="inFlight"/> bytes were in flight when it was sent.</summary>
+    public void Record(int batchBytes, long inFlight, TimeSpan latency)
+    {
+        _lowestLatency = Math.Min(_lowestLatency ?? double.MaxValue, latency.TotalSeconds);
+        var gain = Math.Min((TargetSeconds / latency.TotalSeconds) - 1, MaxGain);
+        // A light load says nothing about the capacity.
+        if (gain < 0 || Bytes < Headroom * inFlight)
+            Bytes = Math.Max(MinBytes, Bytes + (long)(gain * batchBytes));
+    }
+
+    /// <summary>How long that many bytes may stay in queues without any fault. It leaves time for a retry before callers give up.</summary>
+    public TimeSpan TimeToDrain(long bytes) =>
+        TimeSpan.FromSeconds(Math.Min(Headroom * TargetSeconds * bytes / Bytes, options.OverallTimeout.TotalSeconds / 2));
+}

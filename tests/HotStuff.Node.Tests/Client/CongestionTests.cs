@@ -1,0 +1,107 @@
+using HotStuff.Client.Sessions;
+using HotStuff.Client.Tests.Support;
+using HotStuff.Cluster.Clients;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client.Tests;
+
+public sealed class CongestionTests
+{
+    private const int Large = 60_000;
+
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly ManualTime _time = new();
+
+    [Fact]
+    public async Task A_backlog_of_large_commands_waits_in_the_client_and_is_not_retried_while_it_may_be_queued()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster);
+
+        _ = client.SubmitManyAsync(Commands(100), new Sink()).AsTask();
+        _time.Advance(2 * Second);
+        Assert.Equal((3, 0), (client.Statistics.SegmentsSent, client.Statistics.Resends));
+
+        _time.Advance(Second);
+        Assert.Equal((3, 3), (client.Statistics.SegmentsSent, client.Statistics.Resends));
+    }
+
+    [Fact]
+    public async Task A_gateway_that_drops_a_whole_window_does_not_hold_up_other_commands_until_the_retry()
+    {
+        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxSegmentBytes = 255 * 1024 });
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
+        {
+            if (batch.FirstSequence > 1)
+                cluster.Execute(batch);
+        });
+        await using var client = await ConnectAsync(cluster, batchCommands: 3);
+        var sink = new Sink();
+
+        _ = client.SubmitManyAsync(Commands(30), sink).AsTask();
+        _time.Advance(Second / 20);
+
+        await Eventually.Holds(() => sink.Outcomes.Count == 27, "the other results");
+        Assert.Equal(0, client.Statistics.Resends);
+    }
+
+    [Fact]
+    public async Task A_batch_that_all_gateways_keep_rejecting_is_sent_less_and_less_often()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, batch) =>
+            connection.TrySendRejected(batch, RejectReason.Overloaded, "busy", TimeSpan.FromMilliseconds(10)));
+        await using var client = await ConnectAsync(cluster);
+
+        _ = client.SubmitAsync(new byte[Large]).AsTask();
+        for (var tick = 0; tick < 40; tick++)
+        {
+            await Eventually.Holds(() => client.Statistics.Rejections > client.Statistics.Resends, "the rejection");
+            _time.Advance(Second / 20);
+        }
+
+        Assert.InRange(client.Statistics.Resends, 8, 12);
+    }
+
+    [Theory]
+    [InlineData(160_000)]
+    [InlineData(3_000_000)]
+    [InlineData(100_000_000)]
+    public void The_window_settles_at_what_the_chain_answers_in_a_second_and_follows_a_slowdown(int bytesPerSecond)
+    {
+        var window = NewWindow();
+        foreach (var rate in new[] { 4.0 * bytesPerSecond, bytesPerSecond })
+        {
+            for (var round = 0; round < 10; round++)
+                window.Record((int)window.Bytes, window.Bytes, Second * (window.Bytes / rate));
+            Assert.InRange(window.Bytes / rate, 0.9, 1.1);
+        }
+    }
+
+    [Fact]
+    public void A_light_load_does_not_open_the_window_for_a_later_burst()
+    {
+        var window = NewWindow();
+        for (var batch = 0; batch < 1000; batch++)
+            window.Record(Large, inFlight: Large, Second / 10);
+        Assert.Equal(CongestionWindow.MinBytes, window.Bytes);
+    }
+
+    [Fact]
+    public void A_third_of_the_gateways_cannot_close_the_window_by_delaying_batches()
+    {
+        var window = NewWindow();
+        for (var batch = 0; batch < 300; batch++)
+            window.Record(Large, inFlight: 50 * Large, batch % 3 == 0 ? 1000 * Second : Second / 10);
+        Assert.InRange(window.Bytes, 90 * Large, 110 * Large);
+    }
+
+    private static CongestionWindow NewWindow() => new(new ClientOptions { Genesis = KeyGenerator.Create("test", 4).Genesis });
+
+    private static ReadOnlyMemory<byte>[] Commands(int count) => [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[Large], count)];
+
+    private Task<HotStuffClient> ConnectAsync(FakeCluster cluster, int batchCommands = 1) =>
+        cluster.ConnectToAllAsync(given => given with { TimeProvider = _time, ResendAfter = Second, MaxBatchCommands = batchCommands });
+}
