@@ -6,6 +6,7 @@
 #     tests/network.sh --short       a few short ones, for CI
 #     tests/network.sh SCENARIO...   these, such as burst or overload:mbit=5,seconds=30
 #     tests/network.sh --list        the scenarios, with their parameters
+#     tests/network.sh --can-run     only checks that this machine has what the test needs
 #
 # Needs Linux, root, a Release build of src/HotStuff.Host, Node.js 20, iproute2, nftables, conntrack and vde2.
 #
@@ -24,13 +25,24 @@ fail() {
   exit 1
 }
 
-# The network, the host names and all processes end with this script, however it exits.
+# The network, the host names and all processes end with this script.
+isolated=(unshare --net --mount --pid --fork --kill-child --mount-proc)
+
+check_machine() {
+  [ "$(id -u)" = 0 ] || fail 'only root can create network namespaces'
+  hash node ip tc nft conntrack wirefilter || fail 'it needs Node.js, and: apt-get install iproute2 nftables conntrack vde2'
+  "${isolated[@]}" sh -ec 'ip link add type bridge; ip link add type veth; ip tuntap add mode tap
+    tc qdisc add dev lo root tbf rate 1mbit burst 32k latency 1ms
+    nft "add table t; add chain t c; add rule t c ct state new"
+    echo 1 > /proc/sys/net/ipv4/ip_forward' || fail 'the kernel must allow namespaces, bridges, veth, tap, tbf, nftables and conntrack'
+}
+
 if [ -z "${HAS_OWN_NETWORK:-}" ]; then
   [ "${1:-}" != --list ] || exec node "$parts/run.mjs" --list
+  check_machine
+  [ "${1:-}" != --can-run ] || exit 0
   node "$parts/run.mjs" --check "$@"
-  [ "$(id -u)" = 0 ] || fail 'only root can create network namespaces'
-  hash ip tc nft conntrack wirefilter || fail 'install the tools: apt-get install iproute2 nftables conntrack vde2'
-  HAS_OWN_NETWORK=1 exec unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0" "$@"
+  HAS_OWN_NETWORK=1 exec "${isolated[@]}" bash "$0" "$@"
 fi
 
 quietly() {

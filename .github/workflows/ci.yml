@@ -7,7 +7,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [build, quick, libraries, program, lifetime, protocol]
+        stage: [build, quick, libraries, program, lifetime, network, protocol]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:

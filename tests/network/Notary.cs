@@ -21,7 +21,7 @@ app.MapChanges("/changes");
 app.MapHealthChecks("/health", new()
 {
     ResponseWriter = (context, report) => context.Response.WriteAsJsonAsync(
-        $"{report.Status} ({string.Join("; ", report.Entries.Values.Select(entry => entry.Description))})"),
+        $"{report.Status} ({string.Join("; ", report.Entries.Values.Select(entry => entry.Description).OfType<string>())})"),
 });
 await app.RunAsync();
 

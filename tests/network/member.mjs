@@ -55,7 +55,7 @@ class Member {
   // The Totals of Notary.cs, or undefined while the member is down.
   async executed() { return (await this.call('/executed')).body; }
 
-  async health() { return (await this.call('/health')).body ?? 'down'; }
+  async health() { return (await this.call('/health')).body?.replace(' ()', '') ?? 'down'; }
 
   async isHealthy() { return (await this.health()).startsWith('Healthy'); }
 }

@@ -10,7 +10,7 @@ import { now, sleep, within } from './time.mjs';
 const [, , delta, gamma] = members;
 const others = members.filter(member => member !== delta);
 
-const show = (value, unit) => Number.isFinite(value) ? `${Number(value.toPrecision(3))}${unit}` : 'unbounded';
+const show = (value, unit) => Number.isFinite(value) ? `${Number(value.toFixed(value < 100 ? 2 : 0))}${unit}` : 'unbounded';
 const figure = (name, value, unit = '') => ({ text: `${name} ${show(value, unit)}`, isMet: true });
 const atMost = (name, value, max, unit = '') => ({ text: `${name} ${show(value, unit)} (at most ${show(max, '')})`, isMet: value <= max });
 const atLeast = (name, value, min) => ({ text: `${name} ${show(value, '')} (at least ${min})`, isMet: value >= min });
@@ -147,23 +147,32 @@ async function nat({ target }) {
   return figures;
 }
 
-async function mtu({ bytes, icmp, target }) {
+async function mtu({ bytes, icmp, probing, target }) {
   for (const site of sites) {
     site.setMtu(bytes);
     if (!icmp)
       site.blockIcmp();
+    if (probing)
+      site.probeMtu();
   }
   return [await commitBurst(1000, target), await agreement(10)];
 }
 
-// Delta can dial everybody, but some cannot dial delta.
+// Delta can dial everybody, but some cannot dial delta. Replicas send only on connections that they have dialed, so with more than
+// one of them, delta may drop out. Its requests must still work, and it must not claim to be healthy.
 async function oneWay({ blocked, seconds, target }) {
   await whileStopped([delta], () => others.slice(0, blocked).forEach(member => delta.site.blockConnectionsFrom(member.site)));
   const load = steadyLoad();
   const chain = await watch(seconds);
   await load.finish(30);
-  const figures = [atMost('longest pause', chain.maxPause, target, ' s'), atMost(`slowest of ${load.requests.length} requests`, load.maxLatency, 20, ' s')];
-  return [...figures, await agreement(10), { text: `delta is ${await delta.health()}`, isMet: true }];
+  const health = await delta.health();
+  const isHealthy = health.startsWith('Healthy');
+  return [
+    atMost('longest pause', chain.maxPause, target, ' s'),
+    atMost(`slowest of ${load.requests.length} requests`, load.maxLatency, 20, ' s'),
+    { text: `delta is ${health}`, isMet: isHealthy || blocked > 1 },
+    ...isHealthy ? [await agreement(10)] : [],
+  ];
 }
 
 // The target is a multiple of the time that the link needs for the missed commands.
@@ -192,15 +201,16 @@ export const scenarios = new Map([
   ['loss', [loss, { percent: 2, ms: 40, seconds: 30, target: 10 }]],
   ['cuts', [cuts, { times: 5, seconds: 10, target: 5 }]],
   ['nat', [nat, { target: 10 }]],
-  ['mtu', [mtu, { bytes: 1380, icmp: 1, target: 10 }]],
+  ['mtu', [mtu, { bytes: 1380, icmp: 1, probing: 0, target: 10 }]],
   ['one-way', [oneWay, { blocked: 1, seconds: 20, target: 5 }]],
   ['catch-up', [catchUp, { mbit: 5, kB: 10_000, target: 3 }]],
 ]);
 
+// The MTU without ICMP comes first, before any connection has learned it.
 export const fullPlan = [
   'burst', 'traffic', 'overload:mbit=5', 'overload', 'overload:mbit=100', 'one-narrow:down=100', 'one-narrow', 'dropped',
-  'dropped:firewalls=4', 'loss', 'cuts', 'nat', 'mtu', 'mtu:icmp=0', 'one-way', 'one-way:blocked=3', 'catch-up',
+  'dropped:firewalls=4', 'loss', 'cuts', 'nat', 'mtu:icmp=0', 'mtu', 'one-way', 'one-way:blocked=3', 'catch-up',
 ];
 
 // The times are generous, because CI shares its cores. The faults that these scenarios look for stop a chain for minutes.
-export const shortPlan = ['burst:target=30', 'traffic:seconds=8', 'dropped:target=45', 'mtu:target=30', 'loss:seconds=10'];
+export const shortPlan = ['burst:target=30', 'traffic:seconds=8', 'dropped:target=45', 'mtu:target=30', 'loss:seconds=15'];

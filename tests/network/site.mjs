@@ -86,6 +86,9 @@ export class Site {
 
   blockIcmp() { this.#addRule('output ip protocol icmp drop'); }
 
+  // Lets the machine's TCP find the MTU without ICMP.
+  probeMtu() { runIn(this.#name, 'echo 1 > /proc/sys/net/ipv4/tcp_mtu_probing'); }
+
   // The router takes the public address, and forwards the two public ports, but not from inside. With hidesCallers, all callers seem to
   // have the router's address, as behind a load balancer.
   startNat({ hidesCallers }) {
@@ -116,7 +119,7 @@ export class Site {
     this.#onRouter(`nft 'flush chain router forward; flush chain router output'
       ip link set wan mtu 1500
       for device in wan lan; do tc qdisc del dev $device root || true; done`);
-    runIn(name, 'ip route flush cache');
+    runIn(name, 'ip route flush cache; echo 0 > /proc/sys/net/ipv4/tcp_mtu_probing');
     if (this.#wire) {
       // dpipe puts its programs into a process group.
       process.kill(-this.#wire.pid, 'SIGKILL');
