@@ -117,7 +117,7 @@ internal sealed class SimulateCommand : HostCommand
         Replicas = arguments.IsGiven(_replicas)
             ? CommonOptions.ReplicasOf(arguments, _replicas, arguments.GetRequiredValue(_protocol))
             : null,
-        Faults = arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : NodeFaults.Names,
+        Faults = arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : NodeSpec.AllFaults,
     };
 
     private RunDisplay DisplayOf(ParseResult arguments) =>
@@ -176,11 +176,11 @@ internal sealed class SimulateCommand : HostCommand
     private static Option<string[]> FaultsOption() => new("--faults")
     {
         Description = $"The faults to inject, separated by commas: {string.Join(", ", FaultKinds.Names)}; or all, or none. "
-            + $"With --nodes: {string.Join(", ", NodeFaults.Names)}",
+            + $"With --nodes: {string.Join(", ", NodeSpec.AllFaults)}",
         HelpName = "LIST",
         DefaultValueFactory = _ => [.. FaultKinds.Names],
         CustomParser = result => NewOption.ParseSeveral(
-            result, "--faults", [.. result.GetValue<bool>("--nodes") ? NodeFaults.Names : FaultKinds.Names], "all, none"),
+            result, "--faults", [.. result.GetValue<bool>("--nodes") ? NodeSpec.AllFaults : FaultKinds.Names], "all, none"),
     };
 
     private static bool TryParse(string text, out long value) =>

@@ -36,6 +36,8 @@ internal static class KnownBounds
             (settings.Bounds.MempoolBytes / 64, ["Lane.Entries", "Lanes._byKey", "Lanes._byExpiry"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
+            // 64 MiB in chunks of 128 KiB.
+            (512, ["KeyValueChanges._chunks"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
             (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending", "Window.InFlight"]),
             // Abandoned batches stay until the queue has doubled.

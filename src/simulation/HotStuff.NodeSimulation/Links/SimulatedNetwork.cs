@@ -56,7 +56,7 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
         if (from == to)
             return TimeSpan.FromMicroseconds(20);
         var start = from.UplinkFreeAt > agenda.Now ? from.UplinkFreeAt : agenda.Now;
-        from.UplinkFreeAt = start + TimeSpan.FromSeconds((double)bytes / plan.Bandwidth);
+        from.UplinkFreeAt = start + TimeSpan.FromSeconds(from.Uplink is null ? (double)bytes / plan.Bandwidth : 0);
         var extra = Jitter > TimeSpan.Zero && dice.Chance(200) ? Jitter : plan.Latency / 4;
         return from.UplinkFreeAt - agenda.Now + plan.Latency + dice.Between(TimeSpan.Zero, extra);
     }

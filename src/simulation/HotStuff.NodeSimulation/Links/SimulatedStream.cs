@@ -7,6 +7,8 @@ internal sealed class SimulatedStream : Stream
 {
     private readonly Queue<byte[]?> _sending = new();
     private readonly Queue<ReadOnlyMemory<byte>> _received = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _unsent = new();
+    private ReadOnlyMemory<byte> _departing;
     private ReadOnlyMemory<byte> _reading;
     private SimulatedStream _peer = null!;
     private TimeSpan _lastArrival;
@@ -29,6 +31,12 @@ internal sealed class SimulatedStream : Stream
     /// <summary>Receives the size of everything that is sent.</summary>
     public Action<int>? Sent { get; set; }
 
+    /// <summary>The bytes in the socket's buffer that wait for a <see cref="NarrowUplink"/>.</summary>
+    public long UnsentBytes { get; private set; }
+
+    /// <summary>A write blocks while more bytes than this are unsent, as with TCP_NOTSENT_LOWAT.</summary>
+    public int MaxUnsentBytes { get; set; } = int.MaxValue;
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -42,6 +50,8 @@ internal sealed class SimulatedStream : Stream
     private SimulatedNetwork Network => Owner.Machine.Network;
 
     private bool IsBroken => _isReset || _isClosed;
+
+    private bool IsWritable => _unread <= Network.Window && UnsentBytes <= MaxUnsentBytes;
 
     public static (SimulatedStream Near, SimulatedStream Far) Pair(SimulatedProcess near, SimulatedProcess far)
     {
@@ -72,7 +82,7 @@ internal sealed class SimulatedStream : Stream
             Send(buffer.ToArray());
         else
             Tap(buffer);
-        return _unread <= Network.Window ? default : new ValueTask(_writer = new Waiter(this, () => 0, cancellationToken), 0);
+        return IsWritable ? default : new ValueTask(_writer = new Waiter(this, () => 0, cancellationToken), 0);
     }
 
     /// <summary>Sends bytes past the <see cref="Tap"/>.</summary>
@@ -82,7 +92,29 @@ internal sealed class SimulatedStream : Stream
             return;
         _unread += bytes.Length;
         Sent?.Invoke(bytes.Length);
+        if (Owner.Machine.Uplink is not { } uplink || Owner.Machine == _peer.Owner.Machine)
+        {
+            Transmit(bytes);
+            return;
+        }
+
+        _unsent.Enqueue(bytes);
+        UnsentBytes += bytes.Length;
+        uplink.Serve(this);
+    }
+
+    /// <summary>Passes on unsent bytes that have crossed the uplink.</summary>
+    public void Depart(int count)
+    {
+        if (_isReset || count == 0)
+            return;
+        var bytes = new byte[count];
+        UnsentBytes -= Move(_unsent, ref _departing, bytes);
         Transmit(bytes);
+        if (_isClosed && UnsentBytes == 0)
+            Transmit(null);
+        if (IsWritable)
+            WakeWriter();
     }
 
     /// <summary>Breaks the connection at both ends. Bytes in flight are lost.</summary>
@@ -115,7 +147,7 @@ internal sealed class SimulatedStream : Stream
                 OnReset();
             else if (_unread > Network.Window || _peer._unread > Network.Window)
                 Reset();
-            else
+            else if (UnsentBytes == 0)
                 Transmit(null);
             WakeReader();
             WakeWriter();
@@ -125,6 +157,21 @@ internal sealed class SimulatedStream : Stream
     }
 
     private static IOException Broken() => new("the connection was reset");
+
+    /// <summary>Fills a buffer from <paramref name="first"/> and then from the queue. Returns the number of bytes.</summary>
+    private static int Move(Queue<ReadOnlyMemory<byte>> queue, ref ReadOnlyMemory<byte> first, Span<byte> buffer)
+    {
+        var taken = 0;
+        while (taken < buffer.Length && (!first.IsEmpty || queue.TryDequeue(out first)))
+        {
+            var count = Math.Min(first.Length, buffer.Length - taken);
+            first.Span[..count].CopyTo(buffer[taken..]);
+            first = first[count..];
+            taken += count;
+        }
+
+        return taken;
+    }
 
     /// <summary>Null stands for the end of the stream.</summary>
     private void Transmit(byte[]? bytes)
@@ -173,23 +220,16 @@ internal sealed class SimulatedStream : Stream
     private void OnReset()
     {
         _isReset = true;
+        UnsentBytes = 0;
         WakeReader();
         WakeWriter();
     }
 
     private int Take(Span<byte> buffer)
     {
-        var taken = 0;
-        while (taken < buffer.Length && (!_reading.IsEmpty || _received.TryDequeue(out _reading)))
-        {
-            var count = Math.Min(_reading.Length, buffer.Length - taken);
-            _reading.Span[..count].CopyTo(buffer[taken..]);
-            _reading = _reading[count..];
-            taken += count;
-        }
-
+        var taken = Move(_received, ref _reading, buffer);
         _peer._unread -= taken;
-        if (_peer._unread <= Network.Window)
+        if (_peer.IsWritable)
             _peer.WakeWriter();
         return taken;
     }

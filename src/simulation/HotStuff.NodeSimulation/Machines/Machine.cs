@@ -36,6 +36,9 @@ internal sealed class Machine(string name, IPAddress address, SimulatedNetwork n
     /// <summary>When the uplink has sent everything that is queued on it.</summary>
     public TimeSpan UplinkFreeAt { get; set; }
 
+    /// <summary>If set, it replaces the plan's bandwidth, and writes block while it is busy.</summary>
+    public NarrowUplink? Uplink { get; set; }
+
     /// <summary>Receives the rare paths that this machine's processes reach.</summary>
     public Action<RarePath> Reached { get; init; } = _ => { };
 }

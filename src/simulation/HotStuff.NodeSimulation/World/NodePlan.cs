@@ -16,6 +16,9 @@ internal sealed record NodePlan
 
     public static readonly NodeSettings Defaults = NodeSettings.From(NodeConfiguration.Reference);
 
+    private static readonly NodeSettings SimulatedDefaults =
+        Defaults with { Tls = TlsMode.Off, Ops = Defaults.Ops with { Enabled = false }, RecordsMetrics = false };
+
     public required string Protocol { get; init; }
 
     /// <inheritdoc cref="ChainOptions.Leaders"/>
@@ -63,6 +66,9 @@ internal sealed record NodePlan
 
     /// <summary>The bytes that a connection buffers.</summary>
     public required int Window { get; init; }
+
+    /// <summary>If set, it describes the uplinks and the clients, and nodes have the default limits.</summary>
+    public NarrowPlan? Narrow { get; init; }
 
     public required int Clients { get; init; }
 
@@ -163,26 +169,24 @@ internal sealed record NodePlan
         };
         if (plan.HasAuthorities && dice.Chance(500))
             plan = plan with { Tactics = plan.Tactics | Tactics.Takeover };
-        return plan with
+        plan = plan with
         {
             HasCrowd = spec.Service is null && NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(300),
             Mishap = spec.Service is null && dice.Chance(700) ? dice.Pick(Enum.GetValues<Mishap>()) : Mishap.None,
             LostEpochs = dice.Between(1, 2),
         };
+        return NarrowPlan.Draw(dice, spec, plan);
     }
 
-    public NodeSettings SettingsOf(ReplicaId replica) => Defaults with
+    public NodeSettings SettingsOf(ReplicaId replica) => Narrow is not null ? SimulatedDefaults : SimulatedDefaults with
     {
         Durability = Durability,
         State = new StateSettings(IsOnDisk: ((OnDisk >> (replica.Index % 32)) & 1) != 0) { BatchCommands = 100 },
         SpreadAbove = SpreadAbove,
-        Tls = TlsMode.Off,
         Consensus = Defaults.Consensus with { MaxConnections = 48 + (4 * Replicas) },
-        Ops = Defaults.Ops with { Enabled = false },
         Bounds = Defaults.Bounds with { MempoolCommands = 2000 },
         // Each client process, including the auditor and the writer, may connect once for each owner.
         Gateway = Defaults.Gateway with { MaxConnections = 24 + ((Clients + 2) * NamedAuthorities.Count), MaxPendingCommands = 400 },
-        RecordsMetrics = false,
     };
 
     public override string ToString() =>

@@ -13,6 +13,9 @@ internal sealed class NodeWorld
     // A run takes some tens of thousands of events. Far more mean that work multiplies without time passing.
     private const long MaxEvents = 20_000_000;
 
+    // What a real node lets the kernel hold for a peer. Its other sockets take megabytes.
+    private const int PeerUnsentBytes = 64 * 1024;
+
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
     private readonly List<string> _trace = [];
@@ -40,6 +43,7 @@ internal sealed class NodeWorld
         Chain = new CommittedChain(this);
         Workload = spec.NewWorkload is { } create ? create(this)
             : spec.Service is { } service ? new UserWorkload(this, service)
+            : Plan.Narrow is { } narrow ? new NarrowWorkload(this, narrow)
             : Plan.IsTyped ? new LedgerWorkload(this)
             : Plan.IsEventStore ? new EventWorkload(this)
             : new KeyValueWorkload(this);
@@ -113,6 +117,7 @@ internal sealed class NodeWorld
         var drifts = Plan.Faults.Any(fault => fault.Kind == NodeFaults.Clock);
         var address = IPAddress.Parse(Operator.AddressOf(keys.Replica.Index).Host);
         var machine = NewMachine($"{keys.Replica}", address, drifts ? _dice.Between(700, 1400) / 1000.0 : 1);
+        machine.Uplink = Plan.Narrow is { } narrow ? new NarrowUplink(Agenda, narrow.BytesPerSecondOf(keys.Replica)) : null;
         var node = new SimulatedNode(this, machine, keys) { Joins = joins, Version = _nodes.Max(other => (int?)other.Version) ?? 1 };
         _nodes.Add(node);
         return node;
@@ -178,7 +183,11 @@ internal sealed class NodeWorld
         Network.Connected += (near, far, port) =>
         {
             if (port == Operator.AddressOf(0).Ports.Consensus)
+            {
                 PeerTraffic.Watch(near, far.Owner.Machine);
+                near.MaxUnsentBytes = PeerUnsentBytes;
+            }
+
             if (port != Operator.AddressOf(0).Ports.Client)
                 Totals.Watch(near, far.Owner.Machine);
         };
