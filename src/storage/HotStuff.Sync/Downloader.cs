@@ -5,6 +5,10 @@ namespace HotStuff.Sync;
 /// A request is first <em>timely</em>, and takes a slot in the window. After <see cref="PeerShares.Timeout"/> it is <em>overdue</em>: its
 /// part is requested from another peer, and the slow peer gets no more requests. After <see cref="PeerShares.ExpiryOf"/> it is
 /// <em>lost</em>. A late response is still used, because on a slow link all responses are late.
+/// <para>
+/// The response to a lost request may still be on its way, so its peer gets only <em>probes</em>, which have empty responses. A peer
+/// responds in order, so the response to a probe shows that nothing from before it is left in any queue.
+/// </para>
 /// </remarks>
 internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<SyncEffect> emit)
 {
@@ -16,8 +20,17 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
 
     private const long IdOfNotices = 1;
 
+    // Marks the ids of probes, so that a lost probe need not be remembered.
+    private const long ProbeFlag = 1L << 48;
+
+    // No snapshot has this digest.
+    private static readonly Part Probe = new(new SyncRequest.Manifest(Snapshot: default, Piece: int.MaxValue), _ => Outcome.Absent);
+
     private readonly List<Request> _inFlight = [];
     private readonly List<Request> _lost = [];
+
+    // For each peer that gets only probes, the id of its latest lost request.
+    private readonly Dictionary<ReplicaId, long> _awaited = [];
     private PeerFailures _failures = new(maxLosses: 1);
     private long _lastId = IdOfNotices;
 
@@ -69,6 +82,9 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         peers.Connect(connected);
         foreach (var request in _inFlight.FindAll(request => !connected.Contains(request.Peer)))
             Lose(request);
+        // Queued responses end with their connection.
+        foreach (var peer in _awaited.Keys.Except(connected).ToList())
+            _awaited.Remove(peer);
     }
 
     /// <summary>Fills the window. False if no response is worth waiting for.</summary>
@@ -78,7 +94,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         Fill(download, failedBy: Now - peers.Timeout);
         if (!_inFlight.Exists(request => request.IsTimely))
             Fill(download, failedBy: Now);
-        return _inFlight.Exists(request => request.IsTimely || download.WaitsForSlowPeers);
+        return _inFlight.Exists(request => request.IsTimely || request.IsProbe || download.WaitsForSlowPeers);
     }
 
     /// <summary>Sends a request to all peers, and ignores the responses.</summary>
@@ -91,6 +107,14 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
     public void Receive(ReplicaId from, SyncResponse response)
     {
         if (response.Id == IdOfNotices)
+            return;
+        if (_awaited.TryGetValue(from, out var awaited) && (response.Id & ~ProbeFlag) >= awaited)
+        {
+            _awaited.Remove(from);
+            _inFlight.RemoveAll(request => request.Peer == from && request.IsProbe);
+        }
+
+        if ((response.Id & ProbeFlag) != 0)
             return;
         if ((Take(_inFlight, from, response.Id) ?? Take(_lost, from, response.Id)) is not { } request)
         {
@@ -146,6 +170,12 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
 
     private bool TryAsk(Download download, ReplicaId peer)
     {
+        if (_awaited.ContainsKey(peer))
+        {
+            Send(new Request(peer, Now, due: Now) { Download = download, IsProbe = true }, Probe);
+            return true;
+        }
+
         if (download.Next(peer) is not var (part, release))
             return false;
         Send(new Request(peer, Now, Now + peers.Timeout) { Download = download, Release = release }, part);
@@ -154,7 +184,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
 
     private void Send(Request request, Part part)
     {
-        request.Id = ++_lastId;
+        request.Id = ++_lastId | (request.IsProbe ? ProbeFlag : 0);
         request.Part = part;
         request.Sent = Now;
         request.Expires = Now + peers.ExpiryOf(request.Peer, _failures.LossesOf(request.Peer));
@@ -168,6 +198,9 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         _inFlight.Remove(request);
         if (request.Download is not null)
             _failures.Lost(request.Peer, request.Sent, Now);
+        if (request.IsProbe)
+            return;
+        _awaited[request.Peer] = Math.Max(request.Id, _awaited.GetValueOrDefault(request.Peer));
         if (_lost.Count == MaxLostRequests)
             _lost.RemoveAt(0);
         _lost.Add(request);
@@ -185,6 +218,8 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         public TimeSpan Begun => begun;
 
         public TimeSpan Due => due;
+
+        public bool IsProbe { get; init; }
 
         public long Id { get; set; }
 

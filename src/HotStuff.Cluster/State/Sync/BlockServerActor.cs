@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
+using HotStuff.Network;
 using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
@@ -21,6 +22,8 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     private readonly SyncSetup _setup;
     private readonly SyncStore _store;
     private readonly RequestQueues<Serve> _queues;
+    private readonly QueuedResponses _queued = new();
+    private readonly TimeProvider _time = RuntimeSetup.Of(Context.System).Time;
 
     private BlockServerActor(SyncSetup setup)
     {
@@ -71,12 +74,15 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
         var request = SyncFrames.Read(serve.Request) as SyncRequest
             ?? throw new ArgumentException($"not a sync request: {serve.Request}", nameof(serve));
         var peer = serve.Request.From;
+        if (serve.Link.Target is PeerRef target && _queued.Contains(peer, request, _time.GetElapsedTime(0), target.Backlog))
+            return;
         // A removed peer also keeps nothing from being pruned.
         var server = _setup.LastHeightOf(peer) is { } last
             ? new SyncServer(new StoreUpTo(_store, last), _setup.LimitsIn, MaxBytesIn, served: null)
             : new SyncServer(_store, _setup.LimitsIn, MaxBytesIn, _setup.Served);
-        var response = server.Answer(peer, request);
-        serve.Link.Target.Tell(SyncFrames.Encode(response, serve.Link.Own, _setup.Self), ActorRefs.NoSender);
+        var response = SyncFrames.Encode(server.Answer(peer, request), serve.Link.Own, _setup.Self);
+        serve.Link.Target.Tell(response, ActorRefs.NoSender);
+        _queued.Add(peer, request, response.Bytes.Length, _time.GetElapsedTime(0));
     }
 
     private sealed class NewInterval

@@ -208,6 +208,8 @@ public sealed class SyncActorTests : ActorTests
 
         NoRequests();
         Fetch(head: 5);
+        var probe = Sent<SnapshotRequest>(_peers[1]);
+        _actor.Tell(new SnapshotResponse(TokenOf(1), new ReplicaId(1), probe.Request, Piece: default, Total: 0));
         Answer(1, Request(1, head: 5), 5, 1);
         Assert.Equal(5, Fed().Count);
     }

@@ -1,0 +1,58 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Sync.Tests;
+
+public sealed class CatchUpRepeatTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    /// <summary>On a quarter of 5 Mbit/s, a full block takes about 3 s, and one of a wide chain 110 s.</summary>
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(110, false)]
+    [InlineData(3, true)]
+    public void No_peer_is_asked_again_for_what_it_is_still_sending(int secondsPerResponse, bool hasPruned)
+    {
+        var run = new CatchUpRun();
+        foreach (var peer in run.Peers)
+        {
+            peer.Snapshots = hasPruned ? [CatchUpRun.SnapshotAt(3, chunks: 20)] : [];
+            var freeAt = TimeSpan.Zero;
+            peer.Delay = () =>
+            {
+                freeAt = (freeAt > run.Now ? freeAt : run.Now) + (Second * (IsLarge(run.Requests[^1].Request) ? secondsPerResponse : 0));
+                return freeAt - run.Now + CatchUpRun.RoundTrip;
+            };
+        }
+
+        run.Fetch(head: 5);
+
+        Assert.Distinct(run.Requests.Where(one => IsLarge(one.Request)).Select(one => (one.Peer, one.Request with { Id = 0 })));
+
+        bool IsLarge(SyncRequest request) => hasPruned ? request is SyncRequest.Chunk : request is SyncRequest.Blocks;
+    }
+
+    [Fact]
+    public void After_all_messages_were_lost_for_a_minute_a_fetch_resumes_within_a_timeout()
+    {
+        var run = new CatchUpRun();
+        Array.ForEach(run.Peers, peer => peer.Delay = () => run.Now < 60 * Second ? TimeSpan.FromDays(1) : CatchUpRun.RoundTrip);
+
+        Assert.InRange(run.Fetch(head: 5), 60 * Second, (60.1 * Second) + CatchUpRun.Timeout);
+    }
+
+    [Fact]
+    public void A_server_recognizes_a_repeated_request_only_while_its_response_is_queued()
+    {
+        var (queued, peer, backlog) = (new QueuedResponses(), new ReplicaId(1), new SendBacklog { Bytes = 1, Age = Second });
+        queued.Add(peer, Pages(7) with { Id = 5 }, responseBytes: 100_000, now: Second);
+
+        Assert.True(queued.Contains(peer, Pages(7), 2 * Second, backlog));
+        Assert.False(queued.Contains(peer, Pages(7), 3 * Second, backlog));
+        Assert.False(queued.Contains(peer, Pages(7), Second, backlog: default));
+        Assert.False(queued.Contains(peer, Pages(8), 2 * Second, backlog));
+        Assert.False(queued.Contains(new ReplicaId(2), Pages(7), 2 * Second, backlog));
+
+        static SyncRequest Pages(byte run) => new SyncRequest.Pages(Snapshot: default, new[] { run });
+    }
+}
