@@ -23,6 +23,9 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
     /// <summary>Why the replica refused the connection; null if it did not.</summary>
     public Refused.Types.Reason? Refusal { get; private set; }
 
+    /// <summary>Called while a frame is incomplete, with the number of its bytes that have arrived.</summary>
+    public Action<long>? Receiving { get; set; }
+
     public static T Parse<T>(MessageParser<T> parser, ReadOnlySequence<byte> message)
         where T : class, IMessage<T> =>
         Frame.TryParse(parser, message, out var parsed) ? parsed : throw ProtocolError();
@@ -68,6 +71,7 @@ internal sealed class FrameConnection(Stream stream) : IAsyncDisposable
                 return Unwrap(type, message);
             }
 
+            Receiving?.Invoke(buffer.Length);
             _reader.AdvanceTo(buffer.Start, buffer.End);
             if (result != FrameRead.Incomplete)
                 throw ProtocolError();

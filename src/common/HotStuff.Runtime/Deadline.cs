@@ -14,6 +14,9 @@ internal sealed class Deadline : IDisposable
 
     public CancellationToken Token => _source.Token;
 
+    /// <summary>Replaces the time that is left, unless the token is canceled.</summary>
+    public void Restart(TimeSpan timeout) => _source.CancelAfter(timeout);
+
     public void Dispose()
     {
         _link.Dispose();

@@ -22,6 +22,9 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     // One block of the largest size.
     private const int MaxReplyBytes = Frame.MaxReplyBytes + (1024 * 1024);
 
+    // A reply gets another timeout for each such part, because a large block takes minutes on a narrow link that is shared.
+    private const int BytesPerTimeout = 1024 * 1024;
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
 
@@ -106,6 +109,13 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     private async Task WithinAsync(TimeSpan bound, Func<CancellationToken, Task> work, CancellationToken cancellation)
     {
         using var deadline = new Deadline(bound, options.TimeProvider, cancellation);
+        var parts = 0L;
+        _open?.Receiving = bytes =>
+        {
+            // Only the longest frame counts, so a faulty replica cannot restart the wait with further frames.
+            for (; parts < bytes / BytesPerTimeout; parts++)
+                deadline.Restart(bound);
+        };
         try
         {
             await work(deadline.Token);
