@@ -41,11 +41,11 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         var bytes = CheckSize(query);
         QueryResult? result = null;
         await RepeatAsync(
-            async timeout =>
+            async wait =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
                 var collector = new QueryCollector(links.Current, atLeast) { Shortlist = _forQueries };
-                result = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                result = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
                 return result is not null;
             },
             needed => $"the query timed out before {needed} replicas returned the same response",
@@ -70,7 +70,8 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         var request = new QueryRequest { Id = NextId(), Query = UnsafeByteOperations.UnsafeWrap(query), LatestNonce = nonce };
         var digest = ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query);
         var collector = new LatestCollector(replicas, digest) { Shortlist = _forLatest };
-        var result = await AskAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+        var wait = new Wait(timeout, options.OverallTimeout / 2);
+        var result = await AskAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
         if (!collector.IsDecided)
             _latestTimedOutAt = new StrongBox<long>(_time.GetTimestamp());
         return result;
@@ -86,11 +87,11 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         StateProofContent? proof = null;
         var checkpoints = 1;
         await RepeatAsync(
-            async timeout =>
+            async wait =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
                 var collector = new ProofCollector(links.Current, key, atLeast);
-                proof = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                proof = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
                 // The latest checkpoints differ, so request the previous ones too.
                 if (proof is null && collector.IsProven())
                     checkpoints = KeyProofValues.MaxCheckpoints;
@@ -113,11 +114,11 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     /// Requests the heights of a quorum until <paramref name="take"/> is satisfied, which fewer responses may achieve. Throws on timeout.
     /// </summary>
     public Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take) => RepeatAsync(
-        async timeout =>
+        async wait =>
         {
             var (replicas, request) = (links.Current, new StatusRequest { Id = NextId() });
             var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
-            await AskOneRoundAsync(collector, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
+            await AskOneRoundAsync(collector, FrameType.StatusRequest, request.Id, request, wait, CancellationToken.None);
             return take(replicas, collector.Answers());
         },
         needed => $"the request timed out before {needed} replicas reported the chain's height",
@@ -170,7 +171,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     }
 
     /// <summary>Retries with exponential backoff. <paramref name="problem"/> builds the timeout message from f+1.</summary>
-    private async Task RepeatAsync(Func<TimeSpan, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
+    private async Task RepeatAsync(Func<Wait, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
     {
         var (start, timeouts) = (_time.GetTimestamp(), 0);
         for (var pause = Shorter(FirstPause, options.ResendAfter); ; pause = Shorter(pause * 2, options.ResendAfter))
@@ -180,7 +181,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
                 throw Unanswered(problem);
             var asked = _time.GetTimestamp();
             var wait = Shorter(left, _timer.TimeoutAfter(timeouts));
-            if (await ask(wait))
+            if (await ask(new Wait(wait, left)))
             {
                 _timer.RecordLatency(_time.GetElapsedTime(asked));
                 return;
@@ -201,7 +202,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         PerReplicaCollector<T> collector, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
         where T : class
     {
-        await AskAsync(collector, type, id, request, timeout, cancellation);
+        await AskAsync(collector, type, id, request, new Wait(timeout, timeout), cancellation);
         return collector.Answers();
     }
 
@@ -211,18 +212,18 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         FrameType type,
         ulong id,
         IMessage request,
-        TimeSpan timeout,
+        Wait wait,
         CancellationToken cancellation)
     {
-        if (timeout <= options.ResendAfter)
-            return await AskAsync(collector, type, id, request, timeout, cancellation);
+        if (wait.Timeout <= options.ResendAfter)
+            return await AskAsync(collector, type, id, request, wait, cancellation);
         var quorum = collector.Replicas.Committee.Quorum;
         using var lowering = _time.CreateTimer(
             _ => collector.AwaitAtMost(quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero);
         _prolonged[id] = (type, request);
         try
         {
-            return await AskAsync(collector, type, id, request, timeout, cancellation);
+            return await AskAsync(collector, type, id, request, wait, cancellation);
         }
         finally
         {
@@ -236,7 +237,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         FrameType type,
         ulong id,
         IMessage request,
-        TimeSpan timeout,
+        Wait wait,
         CancellationToken cancellation)
     {
         _open[id] = collector;
@@ -247,8 +248,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             using var headStart = Send(collector, link =>
                 (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true })
                 && (isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request)));
-            var result = await options.Runtime.Relay(collector.Completion.Task)
-                .WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
+            var result = await WaitAsync(collector, wait, cancellation);
             if (result is not null)
                 collector.Shortlist?.Set(collector.Replicas, collector.Answered, renews: headStart is null);
             return result;
@@ -261,6 +261,23 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         {
             _open.TryRemove(id, out _);
             Interlocked.Decrement(ref _inFlight);
+        }
+    }
+
+    private async Task<TResult?> WaitAsync<TReply, TResult>(
+        ResponseCollector<TReply, TResult> collector, Wait wait, CancellationToken cancellation)
+    {
+        var decided = options.Runtime.Relay(collector.Completion.Task);
+        for (var left = wait.Limit; ; left -= wait.Timeout)
+        {
+            try
+            {
+                return await decided.WaitAsync(ClientOptions.ForTimer(Shorter(wait.Timeout, left)), _time, cancellation);
+            }
+            catch (TimeoutException) when (left > wait.Timeout && collector.Replicas == links.Current && collector.IsInTransit)
+            {
+                // A retry would discard the responses that are on their way, and queue copies behind them.
+            }
         }
     }
 
@@ -288,4 +305,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             ? Failures.NoQuorum(up, needed, links.Problems)
             : new HotStuffClientException(ClientFailure.TimedOut, problem(needed));
     }
+
+    /// <summary>The timeout of one attempt, and the limit up to which it is extended while responses are in transit.</summary>
+    private readonly record struct Wait(TimeSpan Timeout, TimeSpan Limit);
 }

@@ -36,6 +36,7 @@ internal sealed class ReplicaLink(
     private volatile Welcome? _lastWelcome;
     private long _claimedEpoch;
     private long _repliedAt;
+    private volatile bool _isWithinFrame;
 
     /// <summary>The expected replica. Only signatures prove its identity.</summary>
     public ReplicaId Replica => _validator.Replica;
@@ -103,6 +104,9 @@ internal sealed class ReplicaLink(
 
     /// <summary>The send queue of the current connection; null unless the link is up.</summary>
     public FrameSender? Sender => _connection?.Sender;
+
+    /// <summary>Whether a frame has arrived only in part, or frames wait to be sent.</summary>
+    public bool IsTransferring => Sender is { } sender && (_isWithinFrame || sender.QueuedBytes > 0);
 
     public bool TrySend(FrameType type, IMessage message) => _connection?.Sender.TrySend(type, message) ?? false;
 
@@ -225,6 +229,7 @@ internal sealed class ReplicaLink(
                 var buffer = read.Buffer;
                 if (HandleAll(ref buffer, sender) is { } problem)
                     return problem;
+                _isWithinFrame = !buffer.IsEmpty;
                 reader.AdvanceTo(buffer.Start, buffer.End);
                 if (read.IsCompleted)
                     return "it closed the connection";

@@ -42,6 +42,11 @@ internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, 
         }
     }
 
+    /// <summary>Whether f+1 replicas, and so an honest one, have not replied and are in the middle of a transfer.</summary>
+    public bool IsInTransit => Answered is var answered
+        && replicas.All.Where((link, position) => link.IsTransferring && !answered.Contains(position)).Count()
+            >= replicas.Committee.OneHonest;
+
     protected Lock Gate { get; } = new();
 
     /// <summary>Runs the action once this many replies have decided nothing. Replies may arrive before this call.</summary>
