@@ -6,11 +6,13 @@ namespace HotStuff;
 /// <summary>Finds the addresses of a host. No method returns an empty list: each throws a <see cref="SocketException"/> instead.</summary>
 internal static class HostAddresses
 {
+    private static readonly NameLookups Names = new(StartLookup, TimeProvider.System);
+
     /// <summary>All addresses, in the order that the operating system prefers.</summary>
     public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
         IPAddress.TryParse(host, out var address)
             ? [Unmapped(address)]
-            : await LookUpAsync(host, cancellation).ConfigureAwait(false);
+            : await Names.ResolveAsync(host, cancellation).ConfigureAwait(false);
 
     /// <summary>The addresses on which a port with this host listens.</summary>
     public static async Task<IPAddress[]> ToListenOnAsync(string host, CancellationToken cancellation)
@@ -34,11 +36,24 @@ internal static class HostAddresses
     /// <summary>Turns <c>::ffff:10.0.0.1</c> into <c>10.0.0.1</c>.</summary>
     public static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
-    // Most resolvers ignore the token once a lookup has begun.
-    private static async Task<IPAddress[]> LookUpAsync(string host, CancellationToken cancellation) =>
-        await Dns.GetHostAddressesAsync(host, cancellation).WaitAsync(cancellation).ConfigureAwait(false) is [_, ..] found
-            ? [.. found.Select(Unmapped).Distinct()]
-            : throw new SocketException((int)SocketError.HostNotFound);
+    // On Unix, .NET's asynchronous lookup blocks a pool thread, so a silent name server would starve the actors.
+    private static Task<IPAddress[]> StartLookup(string host) =>
+        Task.Factory.StartNew(() => LookUp(host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static IPAddress[] LookUp(string host)
+    {
+        try
+        {
+            return Dns.GetHostAddresses(host) is [_, ..] found
+                ? [.. found.Select(Unmapped).Distinct()]
+                : throw new SocketException((int)SocketError.HostNotFound);
+        }
+        catch (SocketException exception) when (exception.SocketErrorCode == SocketError.TryAgain)
+        {
+            // .NET's text is "Resource temporarily unavailable".
+            throw new SocketException((int)SocketError.TryAgain, "the name server is unavailable");
+        }
+    }
 
     private static bool IsLocal(IPAddress address)
     {

@@ -22,6 +22,12 @@ internal static class TcpDialer
         return await connecting.ConfigureAwait(false);
     }
 
+    /// <summary>Why a connection or an attempt failed or timed out, in one line.</summary>
+    public static string WhyNot(Exception failure) =>
+        failure is (OperationCanceledException and not LookupPendingException) or TimeoutException
+            ? "no answer"
+            : failure.Message.ReplaceLineEndings(" ");
+
     /// <summary>Returns the first connection that succeeds, and cancels or closes all others.</summary>
     public static async Task<T> RaceAsync<T>(
         IPAddress[] addresses, Func<IPAddress, CancellationToken, Task<T>> connect, TimeProvider time, CancellationToken cancellation)

@@ -61,7 +61,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
 
     private static string WhyNot(Exception problem) => problem switch
     {
-        OperationCanceledException => "it does not answer",
+        OperationCanceledException and not LookupPendingException => "it does not answer",
         // .NET reports a missing Unix socket as AddressNotAvailable.
         SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.AddressNotAvailable } => "nothing listens there",
         _ => problem.Message.ReplaceLineEndings(" "),

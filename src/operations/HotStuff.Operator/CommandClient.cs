@@ -176,8 +176,8 @@ public sealed class CommandClient : IAsyncDisposable
     private static CommandConnectionException Explain(CommandEndpoint endpoint, Exception problem, string advice = "") => new(
         problem switch
         {
+            SocketException or LookupPendingException => $"{endpoint} cannot be reached: {problem.Message}",
             OperationCanceledException => $"{endpoint} does not answer",
-            SocketException => $"{endpoint} cannot be reached: {problem.Message}",
             AuthenticationException => $"the TLS handshake with {endpoint} failed: {problem.Message}",
             _ => $"{endpoint} closed the connection{advice}",
         },

@@ -194,7 +194,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
 
         var lines = await RunsAsync();
 
-        Assert.Equal(3, lines.Count(line => line.EndsWith("not reachable", StringComparison.Ordinal)));
+        Assert.Equal(3, lines.Count(line => line.Contains(" not reachable: ", StringComparison.Ordinal)));
         // Every line has the log's format.
         Assert.All(lines, line => Assert.Matches("^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z (INF|WRN) r0 ", line));
         Assert.All(lines, line => Assert.DoesNotContain("Exception", line, StringComparison.Ordinal));
@@ -243,7 +243,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         var lines = new List<string>();
         var peers = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json"))).RootElement.GetProperty("validators").GetArrayLength() - 1;
         while (!lines.Exists(line => line.Contains(" ready: ", StringComparison.Ordinal))
-            || lines.Count(line => line.EndsWith("not reachable", StringComparison.Ordinal)) < peers)
+            || lines.Count(line => line.Contains(" not reachable: ", StringComparison.Ordinal)) < peers)
         {
             lines.Add(await node.StandardOutput.ReadLineAsync().WaitAsync(RunningCluster.Bound) ?? throw new InvalidOperationException("the node ended"));
         }

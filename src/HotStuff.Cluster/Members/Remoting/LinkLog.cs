@@ -5,12 +5,17 @@ using Akka.Remote;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Logs one line when a peer connects or disconnects. A message with an address list replaces the peers.</summary>
+/// <summary>
+/// Logs one line when a peer connects or disconnects, and why it is not reachable. A message with an address list replaces the peers.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 {
+    // Each reason is logged once per outage. A peer can vary the reason, so their number is limited.
+    private const int MaxReasons = 4;
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<Address, bool?> _up = peers.ToDictionary(peer => peer, _ => (bool?)null);
+    private readonly Dictionary<Address, Logged> _peers = peers.ToDictionary(peer => peer, _ => new Logged());
 
     /// <summary>Props of the actor.</summary>
     /// <param name="peers">The peers; other addresses are untrusted and ignored.</param>
@@ -34,15 +39,15 @@ public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
                 Changed(disconnected.RemoteAddress, up: false, "disconnected");
                 break;
             case AssociationErrorEvent { IsInbound: false } failed:
-                Changed(failed.RemoteAddress, up: false, "not reachable");
+                Failed(failed.RemoteAddress, TcpDialer.WhyNot(failed.Cause.GetBaseException()));
                 break;
             case IReadOnlyList<Address> peers:
-                foreach (var gone in _up.Keys.Except(peers).ToList())
-                    _up.Remove(gone);
+                foreach (var gone in _peers.Keys.Except(peers).ToList())
+                    _peers.Remove(gone);
                 foreach (var peer in peers)
-                    _up.TryAdd(peer, null);
+                    _peers.TryAdd(peer, new Logged());
                 break;
-            case QuarantinedEvent quarantined when _up.ContainsKey(quarantined.Address):
+            case QuarantinedEvent quarantined when _peers.ContainsKey(quarantined.Address):
                 _log.Warning(
                     "peer {0} is quarantined by Akka.Remote: it is unreachable until one side restarts", Short(quarantined.Address));
                 break;
@@ -51,16 +56,32 @@ public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 
     private void Changed(Address peer, bool up, string what)
     {
-        if (!_up.TryGetValue(peer, out var before) || before == up)
+        if (!_peers.TryGetValue(peer, out var logged) || logged.IsUp == up)
             return;
-        _up[peer] = up;
+        _peers[peer] = new Logged { IsUp = up };
         _log.Info("peer {0} {1}", Short(peer), what);
+    }
+
+    private void Failed(Address peer, string reason)
+    {
+        if (!_peers.TryGetValue(peer, out var logged))
+            return;
+        logged.IsUp = false;
+        if (logged.Reasons.Count < MaxReasons && logged.Reasons.Add(reason))
+            _log.Info("peer {0} not reachable: {1}", Short(peer), reason);
     }
 
     private static string Short(Address peer) =>
         PeerGateSetup.Of(Context.System)?.ReplicaAt(peer) is { } replica && NodeOwners.Of(Context.System).Of(replica) is { } owner
             ? $"{peer.Host}:{peer.Port} ({owner})"
             : $"{peer.Host}:{peer.Port}";
+
+    private sealed class Logged
+    {
+        public bool? IsUp { get; set; }
+
+        public HashSet<string> Reasons { get; } = [];
+    }
 }
 
 /// <summary>
