@@ -28,7 +28,8 @@ internal static class TcpSetup
     /// </summary>
     public static void Apply(Socket connected)
     {
-        if (TrySet(connected, Options) && OperatingSystem.IsLinux())
+        // An application may serve its subscribers on a Unix socket.
+        if (connected.AddressFamily != AddressFamily.Unix && TrySet(connected, Options) && OperatingSystem.IsLinux())
             LinuxTcpWatch.Add(connected);
     }
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Remote.Transport;
 using DotNetty.Transport.Channels;
 
@@ -11,7 +10,5 @@ internal sealed class DotNettyBacklog(IChannel channel)
 
     /// <summary>Null for a connection of another transport.</summary>
     public static DotNettyBacklog? Of(AssociationHandle connection) =>
-        connection.GetType().GetField("_channel", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(connection) is IChannel found
-            ? new DotNettyBacklog(found)
-            : null;
+        DotNettySocket.ChannelOf(connection) is { } found ? new DotNettyBacklog(found) : null;
 }

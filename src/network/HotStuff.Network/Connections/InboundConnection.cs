@@ -26,6 +26,8 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 
     private readonly Fragments _fragments = new();
     private readonly long _since = gate.Time.GetTimestamp();
+    private readonly IReadCounter? _socket = connection as IReadCounter ?? DotNettySocket.Attach(connection);
+    private int _reads;
     private byte[]? _originPath;
     private long _heard = gate.Time.GetTimestamp();
     private int _strikes;
@@ -73,6 +75,9 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     {
         if (_isOver)
             return;
+        // On a slow link, one frame can take longer than the timeout. Strangers get no such extension.
+        if (IsAuthenticated && _socket?.Reads is { } reads && Interlocked.Exchange(ref _reads, reads) != reads)
+            Volatile.Write(ref _heard, gate.Time.GetTimestamp());
         var hasHandshake = Volatile.Read(ref _originPath) is not null;
         if (gate.Time.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : _since) > (hasHandshake ? timeout : handshake))
             Refuse(TransportRefusal.Silent);
@@ -199,6 +204,12 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     }
 
     private sealed record Identity(IdentityProof Proof, string? Key);
+}
+
+/// <summary>Shows that bytes arrive on a connection, even if they complete no frame. Thread-safe.</summary>
+internal interface IReadCounter
+{
+    int Reads { get; }
 }
 
 /// <summary>A frame's connection, for feedback after verification. Thread-safe.</summary>

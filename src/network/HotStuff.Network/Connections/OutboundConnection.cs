@@ -9,7 +9,7 @@ namespace HotStuff.Network;
 /// <summary>
 /// A connection that Akka.Remote opened. The peer may return only a handshake with the dialled address, and control frames.
 /// </summary>
-internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate, Address peer) : FilteredConnection(below)
+internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate, Address peer) : FilteredConnection(below, peer)
 {
     private readonly DotNettyBacklog? _backlog = below is SocketConnection ? null : DotNettyBacklog.Of(below);
     private ReplicaId? _replica;
@@ -67,7 +67,7 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
     /// <summary>Otherwise a former peer could keep receiving the messages for its successor, just by sending heartbeats.</summary>
     public void CloseIfFormerPeer()
     {
-        if (!gate.IsStillAt(peer, _replica) || gate.HasLapsed((Below as SocketConnection)?.Proof))
+        if (!gate.IsStillAt(RemoteAddress, _replica) || gate.HasLapsed((Below as SocketConnection)?.Proof))
             Close();
     }
 
@@ -75,10 +75,10 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
     {
         switch (AkkaFrame.TryParse(bytes))
         {
-            case { Kind: AkkaFrameKind.Associate } frame when !_hasHandshake && frame.Origin!.Equals(peer):
+            case { Kind: AkkaFrameKind.Associate } frame when !_hasHandshake && frame.Origin!.Equals(RemoteAddress):
                 _hasHandshake = true;
-                _replica = gate.Setup.ReplicaAt(peer);
-                gate.Links.Add(peer, this);
+                _replica = gate.Setup.ReplicaAt(RemoteAddress);
+                gate.Links.Add(RemoteAddress, this);
                 return true;
             case { Kind: AkkaFrameKind.Heartbeat } when _hasHandshake:
             case { Kind: AkkaFrameKind.Disassociate }:
@@ -86,13 +86,13 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             case { Kind: AkkaFrameKind.Acknowledgement, IsSystem: false } when _hasHandshake:
                 return false;
             case var frame:
-                gate.Log.Refuse(ReasonOf(frame), peer);
+                gate.Log.Refuse(ReasonOf(frame), RemoteAddress);
                 Reject();
                 return false;
         }
     }
 
-    protected override void Forget() => gate.Links.Remove(peer, this);
+    protected override void Forget() => gate.Links.Remove(RemoteAddress, this);
 
     private bool MaySend(string manifest) => !IsStranger || !Manifests.HasCommands(manifest);
 

@@ -91,9 +91,14 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         return (local, above);
     }
 
-    public override async Task<AssociationHandle> Associate(Address remoteAddress) => IsPeer(remoteAddress)
-        ? new OutboundConnection(await Below.Associate(remoteAddress), this, remoteAddress)
-        : throw new InvalidAssociationException($"{remoteAddress} is not a validator");
+    public override async Task<AssociationHandle> Associate(Address remoteAddress)
+    {
+        if (!IsPeer(remoteAddress))
+            throw new InvalidAssociationException($"{remoteAddress} is not a validator");
+        var connection = await Below.Associate(await DotNettySocket.ResolveAsync(Below, remoteAddress, Time));
+        DotNettySocket.Attach(connection);
+        return new OutboundConnection(connection, this, remoteAddress);
+    }
 
     public override Task<bool> Shutdown()
     {

@@ -8,7 +8,7 @@ using HotStuff.Transport;
 namespace HotStuff.Network;
 
 /// <summary>A framed TCP connection that owns its stream.</summary>
-internal sealed class SocketConnection : ConnectionHandle
+internal sealed class SocketConnection : ConnectionHandle, IReadCounter
 {
     public const int HeaderSize = sizeof(int);
 
@@ -56,6 +56,8 @@ internal sealed class SocketConnection : ConnectionHandle
 
     public bool IsStranger { get; }
 
+    public int Reads { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>Whether the connection is exempt from the transport's limit: outbound or authenticated.</summary>
     public bool IsTrusted => _isTrusted;
 
@@ -97,6 +99,7 @@ internal sealed class SocketConnection : ConnectionHandle
         {
             while (!_reader.IsBroken && await _stream.ReadAsync(_reader.Free) is > 0 and var received)
             {
+                Reads++;
                 _reader.Advance(received);
                 _owner.Counters.CountReceived(received);
                 InlineRuns.Read(deliver);

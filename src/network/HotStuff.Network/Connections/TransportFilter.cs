@@ -73,8 +73,8 @@ internal abstract class FilteredConnection : ConnectionHandle, IHandleEventListe
     private IHandleEventListener? _above;
     private volatile bool _isRefused;
 
-    protected FilteredConnection(AssociationHandle below)
-        : base(below.LocalAddress, below.RemoteAddress)
+    protected FilteredConnection(AssociationHandle below, Address remote)
+        : base(below.LocalAddress, remote)
     {
         Below = below;
         _ = ListenAsync();

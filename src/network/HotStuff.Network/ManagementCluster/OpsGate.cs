@@ -36,7 +36,7 @@ internal sealed class OpsGate(AkkaTransport below, ExtendedActorSystem system) :
         Above.Notify(new InboundAssociation(link));
     }
 
-    private sealed class Connection(AssociationHandle below, OpsGate gate) : FilteredConnection(below)
+    private sealed class Connection(AssociationHandle below, OpsGate gate) : FilteredConnection(below, below.RemoteAddress)
     {
         private int _strikes;
         private volatile bool _hasHandshake;

@@ -16,7 +16,7 @@ internal sealed class RemoteEndpoint(SimulatedProcess process, PeerGate gate, Ac
     private static readonly TimeSpan RetryGate = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(22);
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(12);
 
     private readonly AkkaFrameWriter _envelope = new(path.ToSerializationFormat());
     private readonly List<OutboundFrame> _buffered = [];

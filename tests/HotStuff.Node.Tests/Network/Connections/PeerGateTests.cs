@@ -249,6 +249,36 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         Assert.Equal(2, TransportCounters.Of(quick).Refused(TransportRefusal.Silent));
     }
 
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_peer_whose_frame_takes_longer_than_the_timeout_is_not_silent()
+    {
+        var self = Victim with { Port = PeerPorts.Next() };
+        Start(self, _received.Writer, "akka.remote.transport-failure-detector { heartbeat-interval = 50 ms, acceptable-heartbeat-pause = 2 s }");
+        using var peer = await RawPeer.ConnectAsync(self);
+        await peer.SendAsync(AkkaBytes.Associate(Peer), AkkaBytes.Message(self));
+        (await ReceiveAsync()).Source!.Prove(new IdentityProof(Peer.Replica, default, default));
+
+        // One piece for each heartbeat, which takes over 3 s.
+        foreach (var piece in AkkaBytes.Framed(AkkaBytes.Message(self, payload: new byte[6400])).Chunk(100))
+        {
+            Assert.NotNull(await peer.ReceiveAsync());
+            await peer.SendUnframedAsync(piece);
+        }
+
+        Assert.Equal(6400, (await ReceiveAsync()).Bytes.Length);
+    }
+
+    [PlatformFact(Needs.Linux)]
+    public async Task The_kernel_probes_an_idle_connection_within_seconds()
+    {
+        using var peer = await MeetAsync();
+
+        // An established connection whose timer is keep-alive (02), and is due within 0x200 hundredths of a second.
+        var probed = new System.Text.RegularExpressions.Regex($@":{Victim.Port:X4} \S+ 01 \S+ 02:00000[01]", default, Eventually.Deadline);
+        await Eventually.Holds(() => Directory.GetFiles("/proc/net", "tcp*").SelectMany(File.ReadLines).Any(probed.IsMatch));
+    }
+
     [Theory]
     [InlineData("another name", TransportRefusal.NotAPeer)]
     [InlineData("a message", TransportRefusal.OutOfPlace)]

@@ -22,6 +22,8 @@ internal sealed class RawPeer(Socket socket) : IDisposable
         await socket.SendAsync(frames.SelectMany(AkkaBytes.Framed).ToArray());
     }
 
+    public async Task SendUnframedAsync(byte[] bytes) => await socket.SendAsync(bytes);
+
     /// <summary>The next frame; null when the other side has ended the connection.</summary>
     public async Task<byte[]?> ReceiveAsync() =>
         await ReceiveAsync(sizeof(int)) is { } header ? await ReceiveAsync(BitConverter.ToInt32(header)) : null;
