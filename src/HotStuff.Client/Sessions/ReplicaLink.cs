@@ -186,6 +186,7 @@ internal sealed class ReplicaLink(
                 var hello = HandshakeMessages.Hello(_genesis, client, _nonce);
                 hello.FollowsEpochs = true;
                 hello.TakesQueryReplies = true;
+                hello.TakesHeartbeats = true;
                 hello.MarksReceipts = true;
                 hello.KnownEpochs = (ulong)handler.Epochs.Latest.Epoch.Number + 1;
                 sender.TrySend(FrameType.Hello, hello);
@@ -204,9 +205,9 @@ internal sealed class ReplicaLink(
             IsAbsent = e is SocketException;
             return e.Message;
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException e)
         {
-            return cancellation.IsCancellationRequested ? "closed" : "no answer";
+            return cancellation.IsCancellationRequested ? "closed" : TcpDialer.WhyNot(e);
         }
         finally
         {
@@ -221,11 +222,14 @@ internal sealed class ReplicaLink(
         var reader = PipeReader.Create(
             connection,
             new StreamPipeReaderOptions(bufferSize: 16 * 1024, minimumReadSize: 4 * 1024, leaveOpen: true, useZeroByteReads: true));
+        await using var silence = new SilenceTimer(options.Runtime, cancellation);
         try
         {
             while (true)
             {
-                var read = await reader.ReadAsync(_connection is null ? handshaking : cancellation);
+                var read = await reader.ReadAsync(
+                    Welcome is not { } welcome ? handshaking : welcome.SendsHeartbeats ? silence.BeginRead() : cancellation);
+                silence.EndRead();
                 var buffer = read.Buffer;
                 if (HandleAll(ref buffer, sender) is { } problem)
                     return problem;
@@ -265,12 +269,12 @@ internal sealed class ReplicaLink(
 
     /// <summary>Requires the replica's signature on chains with signed commands.</summary>
     /// <remarks>
-    /// Results, pushes, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A rejected
-    /// connection has the same effect as a failed one.
+    /// Results, pushes, epochs and addresses are exempt, since they have their own proofs. Postponements and heartbeats only cause delay.
+    /// A rejected connection has the same effect as a failed one.
     /// </remarks>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
-        if (!IsAuthenticated || type == FrameType.Push
+        if (!IsAuthenticated || type is FrameType.Push or FrameType.Heartbeat
             || type is FrameType.Refused or FrameType.Replies or FrameType.EpochBegan or FrameType.Handovers or FrameType.AddressNotices)
             return HandleMessage(type, bytes, sender);
         if (type == FrameType.Rejected && IsUp && Frame.TryParse(Parsers.Rejected, bytes, out var rejected) && rejected.IsPostponement())
@@ -357,6 +361,8 @@ internal sealed class ReplicaLink(
                 NoteEpochClaim(replies.Epoch);
                 handler.Replied(this, replies);
                 OfferKey();
+                return true;
+            case (FrameType.Heartbeat, _):
                 return true;
             case (FrameType.KeyExchange, true) when Frame.TryParse(Parsers.KeyExchange, bytes, out var exchange):
                 return ReplyKeys.TryAccept(exchange);

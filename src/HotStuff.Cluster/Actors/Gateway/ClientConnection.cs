@@ -204,6 +204,8 @@ public sealed class ClientConnection
         _credit.Update();
     }
 
+    internal void SendHeartbeat() => _outbox.SendHeartbeat();
+
     /// <summary>Takes ownership of an accepted connection and serves it until the connection ends.</summary>
     internal async Task<ClientDisconnect> RunAsync(Stream accepted)
     {

@@ -111,6 +111,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             Version = options.Version,
             TracesPerSecond = (uint)(options.Traces?.PerAddress ?? 0),
             KnowsAddresses = options.Addresses is not null,
+            SendsHeartbeats = hello.TakesHeartbeats,
         };
         if (hello.KnownEpochs > 0 && options.Epochs?.History is { } history)
             welcome.History.AddRange(HistoryMarks.Of(history(), committee.Epoch, WireValues.Epoch(hello.KnownEpochs - 1)));
@@ -129,6 +130,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         }
 
         outbox.TrySendSigned(FrameType.Welcome, welcome);
+        outbox.SendsHeartbeats = welcome.SendsHeartbeats;
     }
 
     private ClientDisconnect Refuse(Refused.Types.Reason reason, ClientDisconnect disconnect, string text)

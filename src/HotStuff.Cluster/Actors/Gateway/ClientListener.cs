@@ -37,6 +37,7 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly SharedCredit _waitingCredit = new(WaitingQueries.MaxBytesInAll);
     private readonly Accounts _accounts;
     private readonly ITimer _checking;
+    private readonly ITimer _heartbeats;
     private readonly Task _accepting;
     private long _accepted;
     private long _warned;
@@ -55,6 +56,8 @@ public sealed class ClientListener : IAsyncDisposable
         _credit = new SharedCredit(options.MaxQueuedBytesInAll);
         _accounts = options.Accounts ?? new Accounts(options.TimeProvider);
         _checking = options.TimeProvider.CreateTimer(_ => CheckReading(), null, CheckInterval, CheckInterval);
+        // Both ends time heartbeats by the machine's clock, whichever clock their options have.
+        _heartbeats = options.Runtime.Time.CreateTimer(_ => SendHeartbeats(), null, Frame.HeartbeatInterval, Frame.HeartbeatInterval);
         _accepting = options.Runtime.Run(() => listener.AcceptAsync(Begin, _stop.Token));
     }
 
@@ -112,6 +115,7 @@ public sealed class ClientListener : IAsyncDisposable
 
         await _options.Runtime.CancelAsync(_stop);
         await _checking.DisposeAsync();
+        await _heartbeats.DisposeAsync();
         _listener.Dispose();
         await _accepting;
         foreach (var connection in _connections.All)
@@ -173,6 +177,12 @@ public sealed class ClientListener : IAsyncDisposable
     {
         foreach (var connection in _connections.All)
             connection.CheckReading();
+    }
+
+    private void SendHeartbeats()
+    {
+        foreach (var connection in _connections.All)
+            connection.SendHeartbeat();
     }
 
     private async Task ServeAsync(ClientConnection connection, Stream stream)

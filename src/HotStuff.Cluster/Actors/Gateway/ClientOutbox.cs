@@ -50,6 +50,9 @@ internal sealed class ClientOutbox(
         set => _key = value;
     }
 
+    /// <summary>The handshake sets it after the Welcome, which must be the first frame.</summary>
+    public bool SendsHeartbeats { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public long QueuedBytes => _sender.QueuedBytes;
 
     /// <summary>Timestamp of the last queued message.</summary>
@@ -73,6 +76,13 @@ internal sealed class ClientOutbox(
         _taken = taken;
         _takenAt = options.TimeProvider.GetTimestamp();
         return false;
+    }
+
+    /// <summary>A heartbeat does not change <see cref="SentAt"/>, so the connection still counts as idle.</summary>
+    public void SendHeartbeat()
+    {
+        if (SendsHeartbeats && QueuedBytes == 0)
+            _sender.TrySend(FrameType.Heartbeat, new Heartbeat());
     }
 
     public bool TrySendResults(Replies replies) => replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);

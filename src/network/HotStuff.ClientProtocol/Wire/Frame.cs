@@ -35,6 +35,7 @@ internal enum FrameType : byte
     Subscribe = 22,
     Push = 23,
     KeyExchange = 24,
+    Heartbeat = 25,
 }
 
 /// <summary>Outcome of reading a frame.</summary>
@@ -88,6 +89,9 @@ internal static class Frame
 
     /// <summary>Both sides end a subscription after this time, without a message.</summary>
     public static readonly TimeSpan SubscriptionLifetime = TimeSpan.FromSeconds(2);
+
+    /// <summary>A quarter of the silence after which a client reconnects.</summary>
+    public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>Both sides derive the version from the genesis file.</summary>
     public static uint VersionOf(ProtocolLimits limits) => limits.Format.AuthenticatesConnections ? SignedProtocolVersion : ProtocolVersion;

@@ -24,118 +24,121 @@ namespace HotStuff.ClientProtocol {
     static ClientReflection() {
       byte[] descriptorData = global::System.Convert.FromBase64String(
           string.Concat(
-            "ChJwcm90by9jbGllbnQucHJvdG8SD2hvdHN0dWZmLmNsaWVudCK4AQoFSGVs",
+            "ChJwcm90by9jbGllbnQucHJvdG8SD2hvdHN0dWZmLmNsaWVudCLSAQoFSGVs",
             "bG8SGAoQcHJvdG9jb2xfdmVyc2lvbhgBIAEoDRIQCghjaGFpbl9pZBgCIAEo",
             "DBIRCgljbGllbnRfaWQYAyABKAwSDQoFbm9uY2UYBCABKAwSFgoOZm9sbG93",
             "c19lcG9jaHMYBSABKAgSGwoTdGFrZXNfcXVlcnlfcmVwbGllcxgGIAEoCBIW",
-            "Cg5tYXJrc19yZWNlaXB0cxgHIAEoCBIUCgxrbm93bl9lcG9jaHMYCCABKAQi",
-            "NgoLS2V5RXhjaGFuZ2USEgoKY2xpZW50X2tleRgBIAEoDBITCgtyZXBsaWNh",
-            "X2tleRgCIAEoDCJICgtPcGVuU2Vzc2lvbhIRCgljbGllbnRfaWQYASABKAwS",
-            "EwoLc2Vzc2lvbl9rZXkYAiABKAwSEQoJc2lnbmF0dXJlGAMgASgMIkcKBlNp",
-            "Z25lZBIMCgR0eXBlGAEgASgNEg8KB21lc3NhZ2UYAiABKAwSEQoJc2lnbmF0",
-            "dXJlGAMgASgMEgsKA21hYxgEIAEoDCKmAwoHV2VsY29tZRIPCgdyZXBsaWNh",
-            "GAEgASgNEgkKAW4YAiABKA0SCQoBZhgDIAEoDRIZChFtYXhfY29tbWFuZF9i",
-            "eXRlcxgEIAEoDRIOCgZ3aW5kb3cYBSABKA0SHAoUbWF4X3NlZ21lbnRfY29t",
-            "bWFuZHMYBiABKA0SGQoRbWF4X3NlZ21lbnRfYnl0ZXMYByABKA0SDwoHdmVy",
-            "c2lvbhgIIAEoCRIOCgZoZWlnaHQYCSABKAQSDQoFbm9uY2UYCiABKAwSDQoF",
-            "ZXBvY2gYCyABKAQSFwoPa25vd3NfYWRkcmVzc2VzGAwgASgIEhUKDXNlcnZl",
-            "c19sYXRlc3QYDSABKAgSFgoOcHVzaGVzX2NoYW5nZXMYDiABKAgSFgoOZXhj",
-            "aGFuZ2VzX2tleXMYDyABKAgSLQoHaGlzdG9yeRgQIAMoCzIcLmhvdHN0dWZm",
-            "LmNsaWVudC5IaXN0b3J5TWFyaxITCgtpc19yZXN0b3JlZBgRIAEoCBISCgpo",
-            "aXN0b3J5X2lkGBIgASgMEhkKEXRyYWNlc19wZXJfc2Vjb25kGBQgASgNIiwK",
-            "C0hpc3RvcnlNYXJrEg0KBWVuZGVkGAEgASgEEg4KBmRpZ2VzdBgCIAEoDCKv",
-            "AQoHUmVmdXNlZBIvCgZyZWFzb24YASABKA4yHy5ob3RzdHVmZi5jbGllbnQu",
-            "UmVmdXNlZC5SZWFzb24SDAoEdGV4dBgCIAEoCSJlCgZSZWFzb24SCwoHVU5L",
-            "Tk9XThAAEg8KC1dST05HX0NIQUlOEAESEQoNV1JPTkdfVkVSU0lPThACEhgK",
-            "FFRPT19NQU5ZX0NPTk5FQ1RJT05TEAMSEAoMVExTX1JFUVVJUkVEEAQiVwoG",
-            "U3VibWl0Eg8KB3NlZ21lbnQYASABKAwSDQoFcmV0cnkYAiABKAgSFwoPdHJh",
-            "Y2VkX3NlcXVlbmNlGAogASgEEhQKDHRyYWNlX3BhcmVudBgLIAEoDCK6AQoH",
-            "UmVwbGllcxIPCgdyZXBsaWNhGAEgASgNEjAKCHNlZ21lbnRzGAIgAygLMh4u",
-            "aG90c3R1ZmYuY2xpZW50LlNlZ21lbnRSZXN1bHQSEQoJc2lnbmF0dXJlGAMg",
-            "ASgMEhoKDW5leHRfcHJvcG9zZXIYBCABKA1IAIgBARINCgVlcG9jaBgFIAEo",
-            "BBILCgNtYWMYBiABKAwSDwoHaXNfdHJlZRgHIAEoCEIQCg5fbmV4dF9wcm9w",
-            "b3NlciJpCg1TZWdtZW50UmVzdWx0EhYKDmZpcnN0X3NlcXVlbmNlGAEgASgE",
-            "Eg0KBWNvdW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoGaGVpZ2h0GAQg",
-            "ASgEEhAKCGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIWCg5maXJzdF9z",
-            "ZXF1ZW5jZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFzb24YAyABKA4y",
-            "IC5ob3RzdHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwKBHRleHQYBCAB",
-            "KAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0GAYgASgEEhAK",
-            "CGNvbW1hbmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhvdHN0dWZmLmNs",
-            "aWVudC5MYWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktOT1dOEAASDQoJ",
-            "VE9PX0xBUkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRPV19GVUxMEAMS",
-            "DwoLQkFEX1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFja2luZ1JpZ2h0",
-            "cxINCgVlcG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoFZmluYWwYAyAB",
-            "KAgiagoMUXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1ZXJ5GAIgASgM",
-            "EhQKDGxlYXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50cxgEIAEoDRIU",
-            "CgxsYXRlc3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIpCgZwcm9vZnMY",
-            "ASADKAsyGS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoEbGFjaxgCIAEo",
-            "DjIfLmhvdHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIwCgRMYWNrEgsK",
-            "B05PVEhJTkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklFUxACIr0BCghL",
-            "ZXlQcm9vZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDQoFYmxv",
-            "Y2sYAyABKAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgFIAMoCzIcLmhv",
-            "dHN0dWZmLmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1cmUYBiABKAwS",
-            "MgoMc2lnbmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xpZW50LlNpZ25l",
-            "ZFZhbHVlIisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgMSACIAQFCCAoG",
-            "X3ZhbHVlImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEgASgNEgsKA2tl",
-            "eRgCIAEoDBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2VzdBgEIAEoDBIM",
-            "CgRwYXRoGAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBseRIKCgJpZBgB",
-            "IAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgMEhEKCXNpZ25h",
-            "dHVyZRgEIAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1ZmYuY2xpZW50",
-            "LlF1ZXJ5UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0GAYgASgMIjsK",
-            "B091dGNvbWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIKCgZGQUlMRUQQ",
-            "AhIKCgZERU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVwbGllcxgBIAMo",
-            "CzIbLmhvdHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1YnNjcmliZRIK",
-            "CgJpZBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBCI5CgRQ",
-            "dXNoEgoKAmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3RzdHVmZi5jbGll",
-            "bnQuU2lnbmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASABKAQSDQoFdG9w",
-            "aWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQgASgEEgwKBHBh",
-            "Z2UYBSABKAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgM",
-            "ImwKDVN0YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdl",
-            "c3QYAiABKAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRl",
-            "X3BlbmRpbmdfZXBvY2gYCiABKAgi8QcKC1N0YXR1c1JlcGx5EgoKAmlkGAEg",
-            "ASgEEgwKBHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRl",
-            "ZF9oZWlnaHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xv",
-            "Y2tlZF92aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVy",
-            "c19wcm92ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJIAEoBBIQCgh0",
-            "aW1lb3V0cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29tbWFuZHNfZXhl",
-            "Y3V0ZWQYDCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxzdGF0ZV9kaWdl",
-            "c3QYDiABKAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVfbXMYECABKAQS",
-            "EwoLY3B1X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIgASgEEhMKC29w",
-            "c19tZW1iZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0GBQgASgEEhUK",
-            "DW9sZGVzdF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNoZWQYFiABKAQS",
-            "GQoRc25hcHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVuY2VfY291bnQY",
-            "GCABKA0SEAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRfYXQYHiABKAQS",
-            "GAoQY3B1X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVha19ieXRlcxgp",
-            "IAEoBBITCgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3VudBgrIAEoBBIX",
-            "Cg9hbGxvY2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRlc19zZW50GC0g",
-            "ASgEEhsKE3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoRY2xpZW50X2J5",
-            "dGVzX3NlbnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2VpdmVkGDAgASgE",
-            "Eg8KB2ZsdXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3IAEoDRIVCg1w",
-            "ZW5kaW5nX2Vwb2NoGDggASgJEg0KBWVwb2NoGDwgASgEEhQKDG9ubHlfZm9s",
-            "bG93cxg9IAEoCBINCgVmbG9vchg+IAEoBBIZChFoaWdoZXN0X2NlcnRpZmll",
-            "ZBg/IAEoDBITCgtyZW1lbWJlcmluZxhAIAEoCBIQCghzdG9wcGluZxhBIAEo",
-            "CBIRCgljb25kaXRpb24YQiABKA0SFAoMc2xvd19tZW1iZXJzGEMgAygNIhsK",
-            "CkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVz",
-            "dBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMo",
-            "DCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgM",
-            "EhIKCndpdGhkcmF3YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIKCgJpZBgB",
-            "IAEoBBIPCgdwcm9ibGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2VzEgoKAmlk",
-            "GAEgASgEEg8KB2VuY29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVlc3QSMQoE",
-            "a2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1ZXN0Lktp",
-            "bmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoIYXJndW1l",
-            "bnQYBCABKAwidgoES2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRIRU5USUNB",
-            "VEUQARIOCgpDSEVDS1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVDSFVOSxAE",
-            "EgkKBVBBR0VTEAUSCgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAciLwoLQmFj",
-            "a3VwUmVwbHkSDQoFcGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIgASgIQhqq",
-            "AhdIb3RTdHVmZi5DbGllbnRQcm90b2NvbGIGcHJvdG8z"));
+            "Cg5tYXJrc19yZWNlaXB0cxgHIAEoCBIUCgxrbm93bl9lcG9jaHMYCCABKAQS",
+            "GAoQdGFrZXNfaGVhcnRiZWF0cxgJIAEoCCI2CgtLZXlFeGNoYW5nZRISCgpj",
+            "bGllbnRfa2V5GAEgASgMEhMKC3JlcGxpY2Ffa2V5GAIgASgMIkgKC09wZW5T",
+            "ZXNzaW9uEhEKCWNsaWVudF9pZBgBIAEoDBITCgtzZXNzaW9uX2tleRgCIAEo",
+            "DBIRCglzaWduYXR1cmUYAyABKAwiRwoGU2lnbmVkEgwKBHR5cGUYASABKA0S",
+            "DwoHbWVzc2FnZRgCIAEoDBIRCglzaWduYXR1cmUYAyABKAwSCwoDbWFjGAQg",
+            "ASgMIsADCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJ",
+            "CgFmGAMgASgNEhkKEW1heF9jb21tYW5kX2J5dGVzGAQgASgNEg4KBndpbmRv",
+            "dxgFIAEoDRIcChRtYXhfc2VnbWVudF9jb21tYW5kcxgGIAEoDRIZChFtYXhf",
+            "c2VnbWVudF9ieXRlcxgHIAEoDRIPCgd2ZXJzaW9uGAggASgJEg4KBmhlaWdo",
+            "dBgJIAEoBBINCgVub25jZRgKIAEoDBINCgVlcG9jaBgLIAEoBBIXCg9rbm93",
+            "c19hZGRyZXNzZXMYDCABKAgSFQoNc2VydmVzX2xhdGVzdBgNIAEoCBIWCg5w",
+            "dXNoZXNfY2hhbmdlcxgOIAEoCBIWCg5leGNoYW5nZXNfa2V5cxgPIAEoCBIt",
+            "CgdoaXN0b3J5GBAgAygLMhwuaG90c3R1ZmYuY2xpZW50Lkhpc3RvcnlNYXJr",
+            "EhMKC2lzX3Jlc3RvcmVkGBEgASgIEhIKCmhpc3RvcnlfaWQYEiABKAwSGQoR",
+            "dHJhY2VzX3Blcl9zZWNvbmQYFCABKA0SGAoQc2VuZHNfaGVhcnRiZWF0cxgV",
+            "IAEoCCILCglIZWFydGJlYXQiLAoLSGlzdG9yeU1hcmsSDQoFZW5kZWQYASAB",
+            "KAQSDgoGZGlnZXN0GAIgASgMIq8BCgdSZWZ1c2VkEi8KBnJlYXNvbhgBIAEo",
+            "DjIfLmhvdHN0dWZmLmNsaWVudC5SZWZ1c2VkLlJlYXNvbhIMCgR0ZXh0GAIg",
+            "ASgJImUKBlJlYXNvbhILCgdVTktOT1dOEAASDwoLV1JPTkdfQ0hBSU4QARIR",
+            "Cg1XUk9OR19WRVJTSU9OEAISGAoUVE9PX01BTllfQ09OTkVDVElPTlMQAxIQ",
+            "CgxUTFNfUkVRVUlSRUQQBCJXCgZTdWJtaXQSDwoHc2VnbWVudBgBIAEoDBIN",
+            "CgVyZXRyeRgCIAEoCBIXCg90cmFjZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJh",
+            "Y2VfcGFyZW50GAsgASgMIroBCgdSZXBsaWVzEg8KB3JlcGxpY2EYASABKA0S",
+            "MAoIc2VnbWVudHMYAiADKAsyHi5ob3RzdHVmZi5jbGllbnQuU2VnbWVudFJl",
+            "c3VsdBIRCglzaWduYXR1cmUYAyABKAwSGgoNbmV4dF9wcm9wb3NlchgEIAEo",
+            "DUgAiAEBEg0KBWVwb2NoGAUgASgEEgsKA21hYxgGIAEoDBIPCgdpc190cmVl",
+            "GAcgASgIQhAKDl9uZXh0X3Byb3Bvc2VyImkKDVNlZ21lbnRSZXN1bHQSFgoO",
+            "Zmlyc3Rfc2VxdWVuY2UYASABKAQSDQoFY291bnQYAiABKA0SDwoHcmVzdWx0",
+            "cxgDIAEoDBIOCgZoZWlnaHQYBCABKAQSEAoIY29tbWFuZHMYBSABKAwiwAIK",
+            "CFJlamVjdGVkEhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNvdW50GAIg",
+            "ASgNEjAKBnJlYXNvbhgDIAEoDjIgLmhvdHN0dWZmLmNsaWVudC5SZWplY3Rl",
+            "ZC5SZWFzb24SDAoEdGV4dBgEIAEoCRIWCg5yZXRyeV9hZnRlcl9tcxgFIAEo",
+            "DRIOCgZoZWlnaHQYBiABKAQSEAoIY29tbWFuZHMYByABKAwSLgoGcmlnaHRz",
+            "GAggASgLMh4uaG90c3R1ZmYuY2xpZW50LkxhY2tpbmdSaWdodHMiYwoGUmVh",
+            "c29uEgsKB1VOS05PV04QABINCglUT09fTEFSR0UQARIOCgpPVkVSTE9BREVE",
+            "EAISDwoLV0lORE9XX0ZVTEwQAxIPCgtCQURfU0VHTUVOVBAEEgsKB0VYUElS",
+            "RUQQBSI9Cg1MYWNraW5nUmlnaHRzEg0KBWVwb2NoGAEgASgEEg4KBmRlbmll",
+            "ZBgCIAEoCBINCgVmaW5hbBgDIAEoCCJqCgxRdWVyeVJlcXVlc3QSCgoCaWQY",
+            "ASABKAQSDQoFcXVlcnkYAiABKAwSFAoMbGVhc3RfaGVpZ2h0GAMgASgEEhMK",
+            "C2NoZWNrcG9pbnRzGAQgASgNEhQKDGxhdGVzdF9ub25jZRgFIAEoDCKXAQoJ",
+            "S2V5UHJvb2ZzEikKBnByb29mcxgBIAMoCzIZLmhvdHN0dWZmLmNsaWVudC5L",
+            "ZXlQcm9vZhItCgRsYWNrGAIgASgOMh8uaG90c3R1ZmYuY2xpZW50LktleVBy",
+            "b29mcy5MYWNrIjAKBExhY2sSCwoHTk9USElORxAAEg4KCkNIRUNLUE9JTlQQ",
+            "ARILCgdFTlRSSUVTEAIivQEKCEtleVByb29mEg0KBWVwb2NoGAEgASgEEg4K",
+            "BmhlaWdodBgCIAEoBBINCgVibG9jaxgDIAEoDBINCgVjb3VudBgEIAEoDRIt",
+            "CgdlbnRyaWVzGAUgAygLMhwuaG90c3R1ZmYuY2xpZW50LlByb3ZlbkVudHJ5",
+            "EhEKCXNpZ25hdHVyZRgGIAEoDBIyCgxzaWduZWRfdmFsdWUYByABKAsyHC5o",
+            "b3RzdHVmZi5jbGllbnQuU2lnbmVkVmFsdWUiKwoLU2lnbmVkVmFsdWUSEgoF",
+            "dmFsdWUYASABKAxIAIgBAUIICgZfdmFsdWUiaAoLUHJvdmVuRW50cnkSEAoI",
+            "cG9zaXRpb24YASABKA0SCwoDa2V5GAIgASgMEhIKBXZhbHVlGAMgASgMSACI",
+            "AQESDgoGZGlnZXN0GAQgASgMEgwKBHBhdGgYBSADKAxCCAoGX3ZhbHVlItUB",
+            "CgpRdWVyeVJlcGx5EgoKAmlkGAEgASgEEg4KBmhlaWdodBgCIAEoBBIOCgZy",
+            "ZXN1bHQYAyABKAwSEQoJc2lnbmF0dXJlGAQgASgMEjQKB291dGNvbWUYBSAB",
+            "KA4yIy5ob3RzdHVmZi5jbGllbnQuUXVlcnlSZXBseS5PdXRjb21lEhUKDWxh",
+            "dGVzdF9kaWdlc3QYBiABKAwiOwoHT3V0Y29tZRIMCghBTlNXRVJFRBAAEgoK",
+            "BkJFSElORBABEgoKBkZBSUxFRBACEgoKBkRFTklFRBADIjwKDFF1ZXJ5UmVw",
+            "bGllcxIsCgdyZXBsaWVzGAEgAygLMhsuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5",
+            "UmVwbHkiNQoJU3Vic2NyaWJlEgoKAmlkGAEgASgEEg0KBXRvcGljGAIgASgM",
+            "Eg0KBWFmdGVyGAMgASgEIjkKBFB1c2gSCgoCaWQYASABKAQSJQoEcGFnZRgC",
+            "IAEoCzIXLmhvdHN0dWZmLmNsaWVudC5TaWduZWQifAoKUHVzaGVkUGFnZRIN",
+            "CgVlcG9jaBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBBIO",
+            "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
+            "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
+            "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
+            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLxBwoL",
+            "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
+            "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
+            "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
+            "Y192aWV3GAcgASgEEhQKDHBlZXJzX3Byb3ZlbhgIIAEoDRIYChBwZW5kaW5n",
+            "X2NvbW1hbmRzGAkgASgEEhAKCHRpbWVvdXRzGAogASgEEg4KBmJsb2NrcxgL",
+            "IAEoBBIZChFjb21tYW5kc19leGVjdXRlZBgMIAEoBBISCgpkdXBsaWNhdGVz",
+            "GA0gASgEEhQKDHN0YXRlX2RpZ2VzdBgOIAEoDBIPCgd2ZXJzaW9uGA8gASgJ",
+            "EhEKCXVwdGltZV9tcxgQIAEoBBITCgtjcHVfc2Vjb25kcxgRIAEoARIRCgly",
+            "c3NfYnl0ZXMYEiABKAQSEwoLb3BzX21lbWJlcnMYEyABKA0SGQoRY2hlY2tw",
+            "b2ludF9oZWlnaHQYFCABKAQSFQoNb2xkZXN0X2hlaWdodBgVIAEoBBIWCg5i",
+            "bG9ja3NfZmV0Y2hlZBgWIAEoBBIZChFzbmFwc2hvdHNfZmV0Y2hlZBgXIAEo",
+            "BBIWCg5ldmlkZW5jZV9jb3VudBgYIAEoDRIQCghldmlkZW5jZRgZIAMoDBIT",
+            "CgtkaXZlcmdlZF9hdBgeIAEoBBIYChBjcHVfdXNlcl9zZWNvbmRzGCggASgB",
+            "EhYKDnJzc19wZWFrX2J5dGVzGCkgASgEEhMKC2djX3BhdXNlX3VzGCogASgE",
+            "EhAKCGdjX2NvdW50GCsgASgEEhcKD2FsbG9jYXRlZF9ieXRlcxgsIAEoBBIX",
+            "Cg9wZWVyX2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRlc19yZWNlaXZl",
+            "ZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBIdChVjbGllbnRf",
+            "Ynl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEoBBIVCg1ydWxl",
+            "c192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSDQoFZXBv",
+            "Y2gYPCABKAQSFAoMb25seV9mb2xsb3dzGD0gASgIEg0KBWZsb29yGD4gASgE",
+            "EhkKEWhpZ2hlc3RfY2VydGlmaWVkGD8gASgMEhMKC3JlbWVtYmVyaW5nGEAg",
+            "ASgIEhAKCHN0b3BwaW5nGEEgASgIEhEKCWNvbmRpdGlvbhhCIAEoDRIUCgxz",
+            "bG93X21lbWJlcnMYQyADKA0iGwoKRXBvY2hCZWdhbhINCgVlcG9jaBgBIAEo",
+            "BCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgEIhwKCUhhbmRv",
+            "dmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bvc2VFcG9jaBIKCgJpZBgB",
+            "IAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRyYXdhbBgDIAEoDCIsCg1F",
+            "cG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3Byb2JsZW0YAiABKAkiLQoO",
+            "QWRkcmVzc05vdGljZXMSCgoCaWQYASABKAQSDwoHZW5jb2RlZBgCIAMoDCLt",
+            "AQoNQmFja3VwUmVxdWVzdBIxCgRraW5kGAEgASgOMiMuaG90c3R1ZmYuY2xp",
+            "ZW50LkJhY2t1cFJlcXVlc3QuS2luZBIPCgdzdWJqZWN0GAIgASgMEg4KBm51",
+            "bWJlchgDIAEoBBIQCghhcmd1bWVudBgEIAEoDCJ2CgRLaW5kEg0KCUNIQUxM",
+            "RU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNLUE9JTlQQAhIMCghN",
+            "QU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIKCgZCTE9DS1MQBhIN",
+            "CglDT01QTEVURUQQByIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIR",
+            "Cglpc19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29s",
+            "YgZwcm90bzM="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Hello), global::HotStuff.ClientProtocol.Hello.Parser, new[]{ "ProtocolVersion", "ChainId", "ClientId", "Nonce", "FollowsEpochs", "TakesQueryReplies", "MarksReceipts", "KnownEpochs" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Hello), global::HotStuff.ClientProtocol.Hello.Parser, new[]{ "ProtocolVersion", "ChainId", "ClientId", "Nonce", "FollowsEpochs", "TakesQueryReplies", "MarksReceipts", "KnownEpochs", "TakesHeartbeats" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.KeyExchange), global::HotStuff.ClientProtocol.KeyExchange.Parser, new[]{ "ClientKey", "ReplicaKey" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.OpenSession), global::HotStuff.ClientProtocol.OpenSession.Parser, new[]{ "ClientId", "SessionKey", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Signed), global::HotStuff.ClientProtocol.Signed.Parser, new[]{ "Type", "Message", "Signature", "Mac" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond", "SendsHeartbeats" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Heartbeat), global::HotStuff.ClientProtocol.Heartbeat.Parser, null, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Segment", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
@@ -215,6 +218,7 @@ namespace HotStuff.ClientProtocol {
       takesQueryReplies_ = other.takesQueryReplies_;
       marksReceipts_ = other.marksReceipts_;
       knownEpochs_ = other.knownEpochs_;
+      takesHeartbeats_ = other.takesHeartbeats_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -341,6 +345,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "takes_heartbeats" field.</summary>
+    public const int TakesHeartbeatsFieldNumber = 9;
+    private bool takesHeartbeats_;
+    /// <summary>
+    /// the client understands Heartbeat
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool TakesHeartbeats {
+      get { return takesHeartbeats_; }
+      set {
+        takesHeartbeats_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -364,6 +383,7 @@ namespace HotStuff.ClientProtocol {
       if (TakesQueryReplies != other.TakesQueryReplies) return false;
       if (MarksReceipts != other.MarksReceipts) return false;
       if (KnownEpochs != other.KnownEpochs) return false;
+      if (TakesHeartbeats != other.TakesHeartbeats) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -379,6 +399,7 @@ namespace HotStuff.ClientProtocol {
       if (TakesQueryReplies != false) hash ^= TakesQueryReplies.GetHashCode();
       if (MarksReceipts != false) hash ^= MarksReceipts.GetHashCode();
       if (KnownEpochs != 0UL) hash ^= KnownEpochs.GetHashCode();
+      if (TakesHeartbeats != false) hash ^= TakesHeartbeats.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -429,6 +450,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(64);
         output.WriteUInt64(KnownEpochs);
       }
+      if (TakesHeartbeats != false) {
+        output.WriteRawTag(72);
+        output.WriteBool(TakesHeartbeats);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -471,6 +496,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(64);
         output.WriteUInt64(KnownEpochs);
       }
+      if (TakesHeartbeats != false) {
+        output.WriteRawTag(72);
+        output.WriteBool(TakesHeartbeats);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -504,6 +533,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (KnownEpochs != 0UL) {
         size += 1 + pb::CodedOutputStream.ComputeUInt64Size(KnownEpochs);
+      }
+      if (TakesHeartbeats != false) {
+        size += 1 + 1;
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -540,6 +572,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.KnownEpochs != 0UL) {
         KnownEpochs = other.KnownEpochs;
+      }
+      if (other.TakesHeartbeats != false) {
+        TakesHeartbeats = other.TakesHeartbeats;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -592,6 +627,10 @@ namespace HotStuff.ClientProtocol {
             KnownEpochs = input.ReadUInt64();
             break;
           }
+          case 72: {
+            TakesHeartbeats = input.ReadBool();
+            break;
+          }
         }
       }
     #endif
@@ -641,6 +680,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 64: {
             KnownEpochs = input.ReadUInt64();
+            break;
+          }
+          case 72: {
+            TakesHeartbeats = input.ReadBool();
             break;
           }
         }
@@ -1556,6 +1599,7 @@ namespace HotStuff.ClientProtocol {
       isRestored_ = other.isRestored_;
       historyId_ = other.historyId_;
       tracesPerSecond_ = other.tracesPerSecond_;
+      sendsHeartbeats_ = other.sendsHeartbeats_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -1828,6 +1872,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "sends_heartbeats" field.</summary>
+    public const int SendsHeartbeatsFieldNumber = 21;
+    private bool sendsHeartbeats_;
+    /// <summary>
+    /// the replica sends Heartbeats on this connection, so silence means that the connection is dead
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool SendsHeartbeats {
+      get { return sendsHeartbeats_; }
+      set {
+        sendsHeartbeats_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -1862,6 +1921,7 @@ namespace HotStuff.ClientProtocol {
       if (IsRestored != other.IsRestored) return false;
       if (HistoryId != other.HistoryId) return false;
       if (TracesPerSecond != other.TracesPerSecond) return false;
+      if (SendsHeartbeats != other.SendsHeartbeats) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -1888,6 +1948,7 @@ namespace HotStuff.ClientProtocol {
       if (IsRestored != false) hash ^= IsRestored.GetHashCode();
       if (HistoryId.Length != 0) hash ^= HistoryId.GetHashCode();
       if (TracesPerSecond != 0) hash ^= TracesPerSecond.GetHashCode();
+      if (SendsHeartbeats != false) hash ^= SendsHeartbeats.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -1979,6 +2040,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
       }
+      if (SendsHeartbeats != false) {
+        output.WriteRawTag(168, 1);
+        output.WriteBool(SendsHeartbeats);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -2062,6 +2127,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(160, 1);
         output.WriteUInt32(TracesPerSecond);
       }
+      if (SendsHeartbeats != false) {
+        output.WriteRawTag(168, 1);
+        output.WriteBool(SendsHeartbeats);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -2126,6 +2195,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (TracesPerSecond != 0) {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(TracesPerSecond);
+      }
+      if (SendsHeartbeats != false) {
+        size += 2 + 1;
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -2193,6 +2265,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.TracesPerSecond != 0) {
         TracesPerSecond = other.TracesPerSecond;
+      }
+      if (other.SendsHeartbeats != false) {
+        SendsHeartbeats = other.SendsHeartbeats;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -2287,6 +2362,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 160: {
             TracesPerSecond = input.ReadUInt32();
+            break;
+          }
+          case 168: {
+            SendsHeartbeats = input.ReadBool();
             break;
           }
         }
@@ -2384,6 +2463,175 @@ namespace HotStuff.ClientProtocol {
             TracesPerSecond = input.ReadUInt32();
             break;
           }
+          case 168: {
+            SendsHeartbeats = input.ReadBool();
+            break;
+          }
+        }
+      }
+    }
+    #endif
+
+  }
+
+  /// <summary>
+  /// Replica: sent every 3 s unless other frames are queued, even while the replica does not read. It needs no signature, because it only
+  /// keeps the connection open.
+  /// </summary>
+  [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
+  internal sealed partial class Heartbeat : pb::IMessage<Heartbeat>
+  #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      , pb::IBufferMessage
+  #endif
+  {
+    private static readonly pb::MessageParser<Heartbeat> _parser = new pb::MessageParser<Heartbeat>(() => new Heartbeat());
+    private pb::UnknownFieldSet _unknownFields;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pb::MessageParser<Heartbeat> Parser { get { return _parser; } }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pbr::MessageDescriptor Descriptor {
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[5]; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    pbr::MessageDescriptor pb::IMessage.Descriptor {
+      get { return Descriptor; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public Heartbeat() {
+      OnConstruction();
+    }
+
+    partial void OnConstruction();
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public Heartbeat(Heartbeat other) : this() {
+      _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public Heartbeat Clone() {
+      return new Heartbeat(this);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override bool Equals(object other) {
+      return Equals(other as Heartbeat);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool Equals(Heartbeat other) {
+      if (ReferenceEquals(other, null)) {
+        return false;
+      }
+      if (ReferenceEquals(other, this)) {
+        return true;
+      }
+      return Equals(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override int GetHashCode() {
+      int hash = 1;
+      if (_unknownFields != null) {
+        hash ^= _unknownFields.GetHashCode();
+      }
+      return hash;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override string ToString() {
+      return pb::JsonFormatter.ToDiagnosticString(this);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void WriteTo(pb::CodedOutputStream output) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      output.WriteRawMessage(this);
+    #else
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(output);
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalWriteTo(ref pb::WriteContext output) {
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(ref output);
+      }
+    }
+    #endif
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public int CalculateSize() {
+      int size = 0;
+      if (_unknownFields != null) {
+        size += _unknownFields.CalculateSize();
+      }
+      return size;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(Heartbeat other) {
+      if (other == null) {
+        return;
+      }
+      _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(pb::CodedInputStream input) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      input.ReadRawMessage(this);
+    #else
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, input);
+            break;
+        }
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalMergeFrom(ref pb::ParseContext input) {
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, ref input);
+            break;
         }
       }
     }
@@ -2409,7 +2657,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[5]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[6]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -2650,7 +2898,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[6]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[7]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -2904,7 +3152,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[7]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[8]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -3228,7 +3476,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[8]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[9]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -3665,7 +3913,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[9]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4023,7 +4271,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4518,7 +4766,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4802,7 +5050,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5160,7 +5408,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5411,7 +5659,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5841,7 +6089,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6053,7 +6301,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6411,7 +6659,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6830,7 +7078,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7020,7 +7268,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7301,7 +7549,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7548,7 +7796,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7983,7 +8231,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -8292,7 +8540,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10187,7 +10435,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10388,7 +10636,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10592,7 +10840,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10785,7 +11033,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11066,7 +11314,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11307,7 +11555,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11537,7 +11785,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11892,7 +12140,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[32]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12109,4 +12357,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// f23dd162e55d1916b6f601e725dcf8e11e90ed57c482cf58b4ef733cf4c3704a src/network/HotStuff.ClientProtocol/proto/client.proto
+// d26143771a05ed5dfb10a26595aaec630b9a80a900091c515cb42b0ee6853f9d src/network/HotStuff.ClientProtocol/proto/client.proto
