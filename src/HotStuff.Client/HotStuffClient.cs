@@ -40,6 +40,9 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <summary>Whether the latest known epoch has separate authorities.</summary>
     internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
 
+    /// <inheritdoc cref="ClusterConnection.WhyTooFewReplicas"/>
+    internal string? WhyTooFewReplicas => _connection.WhyTooFewReplicas;
+
     HostRuntime IHostedClient.Runtime => _connection.Runtime;
 
     int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;

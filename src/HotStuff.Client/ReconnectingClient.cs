@@ -17,6 +17,9 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
 
     internal ClientOptions Options => options;
 
+    /// <summary>The open session, or null.</summary>
+    internal HotStuffClient? Connected => _client;
+
     /// <summary>
     /// The genesis with the epochs that a replica in this process knows, if there is one. The replicas in the file may all have moved.
     /// </summary>

@@ -29,7 +29,7 @@ public static class HotStuffServiceCollectionExtensions
         where TStateMachine : class, IStateMachine => services.AddReplica(typeof(TStateMachine), configure);
 
     /// <summary>Adds a singleton <see cref="IHotStuffClient"/>, which the host disposes.</summary>
-    /// <remarks>The first call connects. It fails if fewer than f+1 replicas answer, and the next call retries.</remarks>
+    /// <remarks>The first call or health check connects. It fails if fewer than f+1 replicas answer, and the next call retries.</remarks>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Optionally overrides the host's configuration.</param>
     public static IServiceCollection AddHotStuffClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
@@ -50,7 +50,7 @@ public static class HotStuffServiceCollectionExtensions
                 RecentGenesis = () => (replica?.Replica?.Node as IEpochNode)?.RecentGenesis,
             };
         });
-        AddGrant(services);
+        AddClientHealth(services);
         return services.AddHostedService<ClientCheck>();
     }
 
@@ -92,14 +92,19 @@ public static class HotStuffServiceCollectionExtensions
 
     internal static IServiceCollection AddTicker(this IServiceCollection services) => services.AddTypedClient().AddHostedService<Ticker>();
 
-    private static void AddGrant(IServiceCollection services)
+    private static void AddClientHealth(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(HostedGrant)))
             return;
         services.AddSingleton<HostedGrant>().AddHostedService(provider => provider.GetRequiredService<HostedGrant>());
+        services.AddSingleton<ClientHealthCheck>();
+        AddCheck<HostedGrant>("hotstuff-grant");
+        AddCheck<ClientHealthCheck>("hotstuff-connections");
+
         // Mapping an endpoint reads these options. That must not create the client, because an offline run has no genesis file.
-        services.AddOptions<HealthCheckServiceOptions>().Configure(health => health.Registrations.Add(new HealthCheckRegistration(
-            "hotstuff-grant", provider => provider.GetRequiredService<HostedGrant>(), HealthStatus.Unhealthy, ["ready"])));
+        void AddCheck<T>(string name)
+            where T : IHealthCheck => services.AddOptions<HealthCheckServiceOptions>().Configure(health => health.Registrations.Add(
+            new HealthCheckRegistration(name, provider => provider.GetRequiredService<T>(), HealthStatus.Unhealthy, ["ready"])));
     }
 
     private static void AddConfiguration(IServiceCollection services)

@@ -69,6 +69,11 @@ internal sealed class ClusterConnection : IAsyncDisposable
     /// <summary>Why the client may be unable to connect, or what to do about it; null if nothing suggests either.</summary>
     public string? Advice => _epochTracker.Dispute ?? _witnessed.Advice(Links.Latest);
 
+    /// <summary>Null while f+1 validators are connected.</summary>
+    public string? WhyTooFewReplicas => (Links.Up, Links.Current.Committee.OneHonest) is var (up, needed) && up < needed
+        ? Failures.NoQuorum(up, needed, Links.Problems, Advice).Message
+        : null;
+
     public EpochChain Epochs => _epochTracker.Chain;
 
     public EpochChain EpochsUpTo(Epoch epoch) => _epochTracker.UpTo(epoch);

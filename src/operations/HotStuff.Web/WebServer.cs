@@ -88,7 +88,7 @@ public sealed class WebServer : IAsyncDisposable
         var feed = new LiveFeed(node, observer, time, application.Lifetime.ApplicationStopping);
         var metrics = new MetricsExport(new NodeMetrics(node, observer, () => feed.Watchers));
         PageFiles.Map(application);
-        ApiEndpoints.Map(application, node, observer, feed, GrantCheck.Of(gateway));
+        ApiEndpoints.Map(application, node, observer, feed, gateway);
         if (gateway is not null)
             new GatewayEndpoints(gateway, () => node.Configuration).Map(application);
         else

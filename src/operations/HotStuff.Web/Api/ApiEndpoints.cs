@@ -12,12 +12,13 @@ internal static class ApiEndpoints
 {
     private const int UsualBlocks = 50;
 
-    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed, GrantCheck? grant)
+    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed, IHotStuffClient? gateway)
     {
+        var (grant, reach) = (GrantCheck.Of(gateway), ReachCheck.Of(gateway));
         routes.MapGet("/healthz", () => Health(node))
             .WithMetadata(Access.Health).WithSummary("Whether the process and its replica are running.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
-        routes.MapGet("/readyz", async () => Ready(node, await ReadinessAsync(observer, grant)))
+        routes.MapGet("/readyz", async () => Ready(node, await ReadinessAsync(observer, grant, reach)))
             .WithMetadata(Access.Health).WithSummary("Whether the replica has caught up and can vote.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
 
@@ -47,11 +48,16 @@ internal static class ApiEndpoints
         ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has stopped"))
         : TypedResults.Ok(new HealthDescription("ok", node.Self.Index));
 
-    private static async Task<Readiness> ReadinessAsync(NodeObserver observer, GrantCheck? grant)
+    private static async Task<Readiness> ReadinessAsync(NodeObserver observer, GrantCheck? grant, ReachCheck? reach)
     {
         var readiness = (await observer.LookAsync()).Readiness;
-        return readiness.IsReady && grant is not null && await grant.WhyInvalidAsync() is { } problem
-            ? new Readiness($"its HTTP gateway has no valid grant: {problem}")
+        if (!readiness.IsReady)
+            return readiness;
+        if (grant is not null && await grant.WhyInvalidAsync() is { } invalid)
+            return new Readiness($"its HTTP gateway has no valid grant: {invalid}");
+        // Anyone may ask, so the reason omits the members' addresses.
+        return reach is not null && await reach.WhyTooFewAsync() is not null
+            ? new Readiness($"its HTTP gateway reaches too few replicas on their client ports")
             : readiness;
     }
 
