@@ -53,7 +53,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         ProtocolLimits.MinHistoryQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
-    private readonly Option<bool> _wide = NewOption.Flag(
+    public Option<bool> Wide { get; } = NewOption.Flag(
         "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them")
         .In(OptionGroup.Chain);
 
@@ -92,7 +92,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 
     public IReadOnlyList<Option> All =>
     [
-        Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, _wide, Authorities,
+        Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, Wide, Authorities,
         Machine,
         _storageQuota,
         _responseQuota,
@@ -107,11 +107,11 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current) =>
         arguments.GivenValue(TypedFormat) is { } lower && lower < Math.Min(current.TypedFormat, 3)
             ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}")
-            : WithGiven(arguments, arguments.GivenValue(_wide) ? Wide(current) : current);
+            : WithGiven(arguments, arguments.GivenValue(Wide) ? Widened(current) : current);
 
     /// <summary>The limits of a new chain. A later round of a key ceremony may repeat --wide without resetting the agreed limits.</summary>
     public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis) =>
-        WithGiven(arguments, arguments.GivenValue(_wide) && basis.MaxResultBytes is null ? Wide(basis) : basis);
+        WithGiven(arguments, arguments.GivenValue(Wide) && basis.MaxResultBytes is null ? Widened(basis) : basis);
 
     /// <summary>Adds the default response quota to a new chain that may run a typed service in production.</summary>
     public ProtocolLimits ForService(ParseResult arguments, ProtocolLimits limits) =>
@@ -128,7 +128,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     /// <summary>
     /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
     /// </summary>
-    private static ProtocolLimits Wide(ProtocolLimits limits) => limits with
+    private static ProtocolLimits Widened(ProtocolLimits limits) => limits with
     {
         MaxBlockCommands = 32_000,
         MaxBlockBytes = 16 * Mebibyte,

@@ -16,6 +16,7 @@ public sealed class BenchOptionsTests
     [InlineData("--kill-leader-at kills a process; it cannot be combined with --in-process", "--in-process", "--kill-leader-at", "1")]
     [InlineData("--signers starts processes; it cannot be combined with --in-process", "--in-process", "--signers")]
     [InlineData("--delay is only for a cluster that bench starts itself; it cannot be combined with --genesis", "--genesis", "x", "--delay", "1")]
+    [InlineData("--wide is only for a cluster that bench starts itself; it cannot be combined with --genesis", "--genesis", "x", "--wide")]
     [InlineData(
         "--client-key is for a running chain with authorities; it needs --genesis", "--client-key", "x", "--grant", "x")]
     [InlineData("--grant is missing; --client-key gives no rights without it", "--genesis", "x", "--client-key", "x")]
@@ -49,8 +50,22 @@ public sealed class BenchOptionsTests
     }
 
     [Fact]
-    public void Commands_are_disseminated_above_the_bytes_that_a_capped_link_sends_in_eight_milliseconds() => Assert.Contains(
-        "spread-above = 80000", Read("--bandwidth", "10000000").Cluster.NodeConfiguration(), StringComparison.Ordinal);
+    public void Neither_a_bandwidth_nor_a_payload_tunes_nodes_or_blocks()
+    {
+        var cluster = Read("--bandwidth", "10000000", "--payload", "512").Cluster;
+
+        Assert.DoesNotContain("spread-above", cluster.NodeConfiguration(), StringComparison.Ordinal);
+        Assert.Equal(Crypto.ChainOptions.Default.Limits, cluster.Limits);
+    }
+
+    [Fact]
+    public void A_wide_chain_has_large_blocks_unless_another_option_limits_them()
+    {
+        var limits = Read("--wide").Cluster.Limits;
+
+        Assert.Equal((32_000, 16 << 20), (limits.MaxBlockCommands, limits.MaxBlockBytes));
+        Assert.Equal(limits with { MaxBlockBytes = 1 << 20 }, Read("--wide", "--block-bytes", "1MiB").Cluster.Limits);
+    }
 
     private static BenchSpec Read(params string[] arguments)
     {

@@ -34,7 +34,7 @@ internal sealed class BenchCommand : HostCommand
     private readonly Option<bool> _typed = NewOption.Flag(
         "--typed", "Measures a typed service instead of the key-value store: the counter sample, with one counter per command in flight");
     private readonly Option<int?> _blockBytes = NewOption.OptionalBytes(
-        "--block-bytes", "The maximum size of a block; by default large enough for --batch commands", MinBlockBytes, MaxBlockBytes);
+        "--block-bytes", "The maximum size of a block; by default that of a new chain", MinBlockBytes, MaxBlockBytes);
     private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure, in seconds", 15, 0.1, 86_400);
     private readonly Option<double> _warmup = NewOption.Seconds(
         "--warmup", "How long to apply load before measuring, in seconds", 3, 0, 3600);
@@ -84,7 +84,7 @@ internal sealed class BenchCommand : HostCommand
     {
         Add([_duration, _warmup, _outstanding, _rate, _clients, _payload, _typed, _check, .. _cluster.All, .. Files]);
         Add(OptionGroup.Connection, [_genesis, .. _credentials.All]);
-        Add(OptionGroup.Chain, _blockBytes, _owners);
+        Add(OptionGroup.Chain, _blockBytes, _cluster.Chain.Limits.Wide, _owners);
         Add(OptionGroup.Fault, _killLeaderAt, _crashed, _misbehave, _hostileClient, _occasionalClient);
         Add(OptionGroup.Advanced, _arrivals, _maxOutstanding, _clientProcesses, _delay, _places, _tls, _inProcess, _operators, _signers);
     }
@@ -98,6 +98,7 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --replicas 7 --payload 128 --durability os",
         "hotstuff bench --replicas 7 --crashed 2 --leaders reputation --rate 1000",
         "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5",
+        "hotstuff bench --payload 512 --delay 40 --wide --outstanding 32000",
         "hotstuff bench --duration 20 --kill-leader-at 10",
         "hotstuff bench --duration 20 --kill-leader-at 10 --outstanding 500 --check",
         "hotstuff bench --hostile-client flood --payload 128",
@@ -175,14 +176,13 @@ internal sealed class BenchCommand : HostCommand
     {
         var spec = _cluster.Read(arguments);
         var limits = spec.Limits;
-        // Raises the limits so that the maximum number of commands fits a block, and a client's outstanding commands fit its window.
-        var batchBytes = limits.SegmentOverhead + ((long)limits.MaxBlockCommands * (load.Payload + Varint.SizeOf(load.Payload)));
         return spec with
         {
             Operators = arguments.GetValue(_operators),
             Limits = limits with
             {
-                MaxBlockBytes = arguments.GetValue(_blockBytes) ?? (int)Math.Clamp(batchBytes, limits.MaxBlockBytes, MaxBlockBytes),
+                MaxBlockBytes = arguments.GetValue(_blockBytes) ?? limits.MaxBlockBytes,
+                // Otherwise fewer commands would be in flight than the options ask for.
                 ClientWindow = Math.Max(limits.ClientWindow, load.MaxInFlightOf(0)),
             },
             DelayMs = arguments.GetValue(_delay),
@@ -267,7 +267,10 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_genesis) is null && Given([.. _credentials.All]) is { } credential)
             throw ProblemException.Usage($"{credential.Name} is for a running chain with authorities; it needs --genesis");
         Option[] ofNewCluster =
-            [_killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient, _occasionalClient, _owners, _blockBytes];
+        [
+            _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient, _occasionalClient, _owners, _blockBytes,
+            _cluster.Chain.Limits.Wide,
+        ];
         if (arguments.GetValue(_genesis) is not null && Given([.. _cluster.All, .. ofNewCluster]) is { } unfit)
             throw ProblemException.Usage(
                 $"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");

@@ -44,6 +44,8 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         var repeats = plan.Max(run => run.Repeat);
         var caption = $"{definition.Description}. Each row is {(repeats == 1 ? "one run" : $"the median of {repeats} runs")}, "
             + $"measured on {runs.Max(run => run.MeasuredAt):yyyy-MM-dd} with {string.Join("; ", setups)}.";
+        if (ChangedSettingsOf(runs) is [_, ..] changed)
+            caption += $" Changed settings: {string.Join("; ", changed)}.";
         var (begin, end) = ($"<!-- experiment {definition.Name} -->", $"<!-- end of {definition.Name} -->");
         var section = $"{begin}\n`{command}`\n\n{caption}\n\n{Tables.Markdown(definition, runs)}\n{end}";
         var text = File.Exists(file) ? File.ReadAllText(file) : "";
@@ -58,6 +60,8 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         var runs = definition.Pair([.. stored.Where(run => run.Experiment == definition.Name)]);
         File.WriteAllText(Path.Combine(directory, "results.csv"), Tables.Results(definition, runs));
         File.WriteAllText(Path.Combine(directory, "summary.csv"), Tables.Summary(definition, runs));
+        foreach (var line in ChangedSettingsOf(runs))
+            Terminal.Line($"changed: {line}");
         var good = runs.Where(run => run.Failure is null).ToArray();
         foreach (var combination in definition.Combinations())
         {
@@ -104,6 +108,9 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
             return run with { Failure = problem.Message.ReplaceLineEndings(" ") };
         }
     }
+
+    private static string[] ChangedSettingsOf(IEnumerable<RawRun> runs) =>
+        [.. ChangedSetting.Describe([.. runs.Select(run => run.Report?.ChangedSettings).OfType<IReadOnlyList<ChangedSetting>>()])];
 
     private static string ProcessorModel() => (OperatingSystem.IsLinux() ? File.ReadLines("/proc/cpuinfo") : [])
         .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))?.Split(':', 2)[^1].Trim()

@@ -43,9 +43,7 @@ internal sealed record ClusterSpec
     /// <summary>One-way delays between sites, in milliseconds.</summary>
     public int[][] Places { get; init; } = [];
 
-    /// <summary>
-    /// The dissemination threshold in bytes; null for 8 ms of the <see cref="Bandwidth"/>, or the node's default if that is null too.
-    /// </summary>
+    /// <summary>The dissemination threshold in bytes; null for the node's default.</summary>
     public int? SpreadAbove { get; init; }
 
     /// <summary>Whether even local connections are encrypted.</summary>
@@ -95,7 +93,7 @@ internal sealed record ClusterSpec
         .. Places is []
             ? []
             : (string[])[$"  consensus.test-places = \"{string.Join("; ", Places.Select(row => string.Join(' ', row)))}\""],
-        .. (SpreadAbove ?? (Bandwidth / 125 < 1024 ? 1024 : Bandwidth / 125)) is { } bytes ? (string[])[$"  spread-above = {bytes}"] : [],
+        .. SpreadAbove is { } bytes ? (string[])[$"  spread-above = {bytes}"] : [],
         .. Tls ? (string[])["  tls = required"] : [],
         .. StartsOnce ? (string[])["  recovery-timeout = 100 ms"] : [],
         .. Operators ? (string[])[] : ["  ops.enabled = off", "  http.enabled = off", "  commands.enabled = off"],

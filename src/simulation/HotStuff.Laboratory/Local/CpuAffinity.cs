@@ -38,6 +38,12 @@ internal static partial class CpuAffinity
         }
     }
 
+    /// <summary>Reports the pinning, unless it leaves each replica all CPUs.</summary>
+    public static IEnumerable<ChangedSetting> ChangesFor(int replicas) =>
+        Allowed() is { } all && ShareOf(all, 0, replicas) is var share && !share.SequenceEqual(all)
+            ? [new("CPUs per replica", $"{ProcessorsIn(share).Count}", $"{ProcessorsIn(all).Count}")]
+            : [];
+
     /// <summary>A replica's affinity mask: an equal share, or one shared CPU if there are too few.</summary>
     public static byte[] ShareOf(byte[] all, int index, int replicas)
     {

@@ -27,6 +27,12 @@ internal sealed class InProcessCluster : IReplicaCluster
 
     public Genesis Genesis { get; }
 
+    public IEnumerable<ChangedSetting> ChangedSettings =>
+    [
+        .. ChangedSetting.OfLocalNodes(Directory.ConfigFile, environment: new Hashtable()),
+        new("processes", "one for all", "one per replica"),
+    ];
+
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken)
     {
         foreach (var id in members)

@@ -20,6 +20,13 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
 
     public Genesis Genesis => field ??= Directory.LoadGenesis();
 
+    public IEnumerable<ChangedSetting> ChangedSettings =>
+    [
+        .. ChangedSetting.OfLocalNodes(Directory.ConfigFile, Environment.GetEnvironmentVariables()),
+        .. spec.Signers ? (ChangedSetting[])[new("hotstuff.signer.address", "a Unix socket", "none")] : [],
+        .. CpuAffinity.ChangesFor(spec.Replicas),
+    ];
+
     /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>
     public string? Misbehaviour { get; init; }
 
@@ -145,6 +152,9 @@ internal interface IReplicaCluster : IAsyncDisposable
     ClusterDirectory Directory { get; }
 
     Genesis Genesis { get; }
+
+    /// <summary>How the replicas differ from default nodes on machines of their own.</summary>
+    IEnumerable<ChangedSetting> ChangedSettings { get; }
 
     /// <summary>Starts some of the replicas, at least a quorum, and waits until each of them serves clients.</summary>
     Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken);

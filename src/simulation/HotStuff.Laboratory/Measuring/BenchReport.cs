@@ -146,6 +146,9 @@ internal record BenchReport
     /// <summary>The clients' lag behind their schedule, included in the latency; null in closed loop.</summary>
     public LatencySummary? SendDelayMs { get; init; }
 
+    /// <summary>What differs from the defaults, except in the nodes of an external cluster; null if that was not recorded.</summary>
+    public IReadOnlyList<ChangedSetting>? ChangedSettings { get; init; }
+
     public IReadOnlyList<NodeReport> Nodes { get; init; } = [];
 
     /// <summary>Resource usage of the client processes during measurement.</summary>

@@ -88,6 +88,12 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var report = Report(genesis, result, await beside, statuses, observer.IsConsistent(after)) with
         {
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
+            ChangedSettings =
+            [
+                .. ChangedSetting.OfChain(genesis),
+                .. cluster?.ChangedSettings ?? [],
+                .. ChangedSetting.OfClient(LoadRun.OptionsFor(genesis, spec.Load, client: 0)),
+            ],
             Problems =
             [
                 .. members.Select(id => cluster?.Problem(id)).OfType<string>(),

@@ -9,6 +9,8 @@ internal static class ReportTable
     {
         foreach (var line in report.Verdict?.Lines() ?? [])
             Terminal.Line(line);
+        foreach (var line in ChangedSetting.Describe([report.ChangedSettings ?? []]))
+            Terminal.Line($"changed: {line}");
         var latency = report.LatencyMs;
         var figures = FigureTable.Create();
         figures.AddRow(

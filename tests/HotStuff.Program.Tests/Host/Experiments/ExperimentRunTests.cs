@@ -120,6 +120,21 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
+    public async Task The_output_and_the_section_list_the_settings_that_the_stored_runs_changed()
+    {
+        var (file, page) = (_directory.File("plain.json"), _directory.File("page.md"));
+        await File.WriteAllTextAsync(file, """{ "name": "plain", "description": "One run" }""");
+        _definition = ExperimentFile.Load(file);
+        var outcome = TestExperiments.Outcome(100);
+        await RunAsync(repeats: 1, _ => outcome with { Report = outcome.Report with { ChangedSettings = [new("size", "2", "1")] } });
+
+        var result = await InProcess.RunAsync("experiment", file, "--out", _directory.Path, "--markdown", page);
+
+        Assert.Contains("changed: size = 2 (default: 1)", result.Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("Changed settings: size = 2 (default: 1).", await File.ReadAllTextAsync(page), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_command_writes_the_same_section_to_every_page_that_it_is_given()
     {
         var file = _directory.File("plain.json");

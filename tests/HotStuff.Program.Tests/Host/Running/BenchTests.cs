@@ -28,6 +28,12 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(measured / 2.0, json.GetProperty("throughput_rps").GetDouble());
         Assert.True(json.GetProperty("latency_ms").GetProperty("p50").GetDouble() > 0);
         Assert.Equal(4, json.GetProperty("nodes").GetArrayLength());
+        var changed = json.GetProperty("changed_settings").EnumerateArray()
+            .Select(item => $"{item.GetProperty("name")} = {item.GetProperty("value")} (default: {item.GetProperty("default")})").ToArray();
+        Assert.Contains("hotstuff.durability = memory (default: fsync)", changed);
+        Assert.Contains("genesis.checkpoints = whole (default: pages)", changed);
+        Assert.Contains("ClientOptions.OverallTimeout = 60 s (default: 30 s)", changed);
+        Assert.All(changed, line => Assert.Contains($"changed: {line}", result.Output, StringComparison.Ordinal));
     }
 
     [Fact]

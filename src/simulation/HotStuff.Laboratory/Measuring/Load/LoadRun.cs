@@ -30,17 +30,16 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
     public static ClientOptions OptionsFor(Genesis genesis) =>
         new() { Genesis = genesis, OverallTimeout = OverallTimeout, ConnectTimeout = ConnectTimeout };
 
+    public static ClientOptions OptionsFor(Genesis genesis, LoadSpec load, int client) =>
+        OptionsFor(genesis) with { MaxOutstanding = load.MaxInFlightOf(client) };
+
     /// <summary>Connects this process's clients. With a history, they run and record a closed loop of mixed key-value commands.</summary>
     public static async Task<LoadRun> ConnectAsync(
         Genesis genesis, LoadSpec load, CommandHistory? history, CancellationToken cancellationToken)
     {
         var sessions = await Sessions.ConnectAsync(
             load.Indexes.Count(),
-            i => OptionsFor(genesis) with
-            {
-                MaxOutstanding = load.MaxInFlightOf(load.First + i),
-                Credentials = load.CredentialsOf(load.First + i)?.Load(),
-            },
+            i => OptionsFor(genesis, load, load.First + i) with { Credentials = load.CredentialsOf(load.First + i)?.Load() },
             cancellationToken);
         return new LoadRun(sessions, load, history);
     }
