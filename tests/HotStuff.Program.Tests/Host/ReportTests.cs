@@ -12,7 +12,8 @@ public sealed class ReportTests
         "rejected", "lost", "duplicated", "throughput_rps", "latency_ms", "views", "timeouts", "blocks", "mean_batch", "consistent", "linearizable",
         "leaders", "timeout_ms", "delay_ms", "bandwidth", "link_use", "tls", "crashed", "killed_at_s", "in_process", "hostile_client", "hostile_batches",
         "hostile_responses", "occasional_commands", "last_owner_rps", "clients", "client_processes", "arrivals", "max_outstanding", "goodput_rps",
-        "client_limit_rejected", "unanswered", "segments_refused", "segments_resent", "send_delay_ms", "nodes", "client_use", "timeline",
+        "client_limit_rejected", "unanswered", "segments_refused", "segments_resent", "send_delay_ms", "changed_settings", "nodes",
+        "client_use", "timeline",
     ];
 
     private static readonly string[] NodeKeys =
