@@ -266,6 +266,10 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
     public bool IsInOtherHistory(ReplicaLink link) => link.Welcome is { } welcome && link.ClaimedEpoch >= Epoch
         && WireValues.History(welcome.HistoryId) != configuration.Limits.HistoryId;
 
+    /// <summary>Whether f+1 links, and so one to an honest replica, are in the middle of a transfer.</summary>
+    public bool AreTransferring(ReplicaSet except = default) =>
+        all.Where((link, position) => link.IsTransferring && !except.Contains(position)).Count() >= Committee.OneHonest;
+
     /// <summary>The link's committee position; negative if absent.</summary>
     public int PositionOf(ReplicaLink link) =>
         Committee.PositionOf(link.Replica) is var position and >= 0 && all[position] == link ? position : -1;

@@ -42,10 +42,8 @@ internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, 
         }
     }
 
-    /// <summary>Whether f+1 replicas, and so an honest one, have not replied and are in the middle of a transfer.</summary>
-    public bool IsInTransit => Answered is var answered
-        && replicas.All.Where((link, position) => link.IsTransferring && !answered.Contains(position)).Count()
-            >= replicas.Committee.OneHonest;
+    /// <summary>Whether missing replies are probably on their way.</summary>
+    public bool IsInTransit => replicas.AreTransferring(except: Answered);
 
     protected Lock Gate { get; } = new();
 

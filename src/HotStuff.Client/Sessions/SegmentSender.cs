@@ -25,6 +25,9 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     // The sum of PendingSegment.ChargedBytes.
     private long _chargedBytes;
 
+    // When the newest of the answered batches was created.
+    private long _newestAnswered;
+
     public long Sent { get; private set; }
 
     public long Resends { get; private set; }
@@ -70,13 +73,12 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         ticks.TickSoon();
         var now = _time.GetTimestamp();
         var drain = _congestion.TimeToDrain(Unanswered.Sum(segment => segment.BytesInFlight));
-        var slow = links.SlowGateways(now);
+        var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var segment in Unanswered)
         {
-            var waited = _time.GetElapsedTime(segment.SentAt, now);
             if (segment.NeedsGatewayAt <= now)
                 SendToGateway(segment);
-            else if (segment.NeedsGatewayAt is null && waited >= drain && waited >= _timer.TimeoutAfter(segment.Timeouts))
+            else if (segment.NeedsGatewayAt is null && IsOverdue(segment, now, drain, isBusy))
                 Retry(segment);
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
@@ -92,6 +94,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         // A batch that failed with its session says nothing about the network.
         if (_pending.Count > 0)
             _congestion.Record(segment.Message.Segment.Length, segment.LoadAtSend, latency);
+        _newestAnswered = Math.Max(_newestAnswered, segment.CreatedAt);
         Charge(segment, 0);
         EndAssignment(segment);
     }
@@ -182,6 +185,14 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         segment.Assignment = gateway.Latency.Assign(now);
         segment.NeedsGatewayAt = null;
         segment.SentAt = now;
+    }
+
+    private bool IsOverdue(PendingSegment segment, long now, TimeSpan drain, bool isBusy)
+    {
+        var (waited, timeout) = (_time.GetElapsedTime(segment.SentAt, now), _timer.TimeoutAfter(segment.Timeouts));
+        // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
+        return waited >= timeout && waited >= drain
+            && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(segment.SentAt, _newestAnswered) >= timeout / 2);
     }
 
     private void Retry(PendingSegment segment)

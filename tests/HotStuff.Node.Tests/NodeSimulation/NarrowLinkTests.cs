@@ -32,7 +32,7 @@ public sealed class NarrowLinkTests
     public void A_send_queue_that_still_holds_a_batch_gets_no_retry_of_it() => Run(async world =>
     {
         var (client, process) = (await FillAsync(world, values: 1), SimulatedProcess.Current);
-        var uplink = process.Machine.Uplink = new NarrowUplink(world.Agenda, bytesPerSecond: 20_000);
+        var uplink = process.Machine.Uplink = new NarrowUplink(world.Agenda, bytesPerSecond: 8_000);
         foreach (var stream in world.Network.Streams.Where(stream => stream.Owner == process))
             stream.MaxUnsentBytes = 0;
 
@@ -44,15 +44,20 @@ public sealed class NarrowLinkTests
     });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Responses_that_take_several_timeouts_to_arrive_are_requested_once(bool isLinearizable) => Run(async world =>
+    [InlineData("stale")]
+    [InlineData("linearizable")]
+    [InlineData("ordered")]
+    public void Responses_that_take_several_timeouts_to_arrive_are_requested_once(string read) => Run(async world =>
     {
         var client = await FillAsync(world, values: 1);
         var (uplinks, get) = (Narrow(world, FiveMegabits / 4), KeyValueCommand.Get([0]));
 
-        await Task.WhenAll(Enumerable.Range(0, 16).Select(
-            async _ => isLinearizable ? (await client.ReadAsync(get)).Result : (await client.QueryAsync(get)).Result));
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(async _ => read switch
+        {
+            "stale" => (await client.QueryAsync(get)).Result,
+            "linearizable" => Assert.NotNull(await client.TryQueryLatestAsync(get)).Result,
+            _ => (await client.ReadAsync(get)).Result,
+        }));
 
         await SimulatedProcess.Current.Delay(TimeSpan.FromSeconds(10));
         Assert.InRange(uplinks.Max(uplink => uplink.SentBytes), 16 * Value, 18 * Value);
