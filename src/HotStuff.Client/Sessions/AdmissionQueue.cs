@@ -24,7 +24,7 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
         if (MayAppend && batcher.HasCapacity)
             batcher.Append(command, completion, tag: 0, index: 0);
         else
-            Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
+            Enqueue(new(completion, new[] { command }, tag: 0, _time.GetTimestamp()) { Deadline = CommandDeadline.Of(command.Span) });
     }
 
     /// <summary>Returns the submission if some of its commands have to wait; otherwise null.</summary>
@@ -65,14 +65,18 @@ internal sealed class AdmissionQueue(ClientOptions options, CommandWindow window
             batcher.Flush();
     }
 
-    /// <summary>Fails the commands of SubmitAsync that exceeded the overall timeout. SubmitManyAsync waits until canceled.</summary>
-    public void AbandonTimedOut(Deliveries deliveries)
+    /// <summary>
+    /// Fails the commands of SubmitAsync that exceeded the overall timeout, or would miss their deadline at this latency. SubmitManyAsync
+    /// waits until canceled.
+    /// </summary>
+    public void AbandonTimedOut(TimeSpan latency, Deliveries deliveries)
     {
         if (_waiting.Count > 0)
             ticks.TickSoon();
         foreach (var submission in _waiting)
         {
-            var isOld = _time.GetElapsedTime(submission.CreatedAt) >= options.OverallTimeout;
+            var isOld = _time.GetElapsedTime(submission.CreatedAt) >= options.OverallTimeout
+                || submission.Deadline?.IsTooCloseFor(latency) == true;
             if (isOld && submission.Owner is TaskCompletionSource<CommandResult>)
                 submission.Abandon(ClientFailure.TimedOut, deliveries);
         }
@@ -113,6 +117,8 @@ internal sealed class Submission(object owner, ReadOnlyMemory<ReadOnlyMemory<byt
     public long Tag { get; } = tag;
 
     public long CreatedAt { get; } = createdAt;
+
+    public CommandDeadline? Deadline { get; init; }
 
     /// <summary>How many of the commands are in flight or completed.</summary>
     public int Admitted { get; set; }

@@ -265,7 +265,7 @@ internal sealed class CommandPipeline : IDisposable
                 _window.Fail(segment, failure, isFinal: false, deliveries);
             }
 
-            _admission.AbandonTimedOut(deliveries);
+            _admission.AbandonTimedOut(_sender.MaxLatency, deliveries);
             _sender.SendDue();
             _admission.Admit();
         }

@@ -21,6 +21,16 @@ internal sealed class RetryTimer(ClientOptions options)
     /// <summary>The minimum of the recent latencies; zero before the first.</summary>
     public TimeSpan MinLatency => TimeSpan.FromTicks(Volatile.Read(ref _minLatencyTicks));
 
+    /// <summary>The maximum of the recent latencies; zero before the first.</summary>
+    public TimeSpan MaxLatency
+    {
+        get
+        {
+            lock (_lock)
+                return _latencies.DefaultIfEmpty().Max();
+        }
+    }
+
     public void RecordLatency(TimeSpan latency)
     {
         lock (_lock)

@@ -38,6 +38,9 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// <inheritdoc cref="RetryTimer.MinLatency"/>
     public TimeSpan MinLatency => _timer.MinLatency;
 
+    /// <inheritdoc cref="RetryTimer.MaxLatency"/>
+    public TimeSpan MaxLatency => _timer.MaxLatency;
+
     /// <summary>The unused part of the <see cref="CongestionWindow"/>; negative if it is exceeded.</summary>
     public long FreeBytes => _congestion.Bytes - _chargedBytes;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
@@ -30,6 +31,7 @@ internal sealed class Submitter(IHotStuffClient client)
     {
         var start = _time.GetTimestamp();
         using var bound = new Deadline(patience + LastAnswer, _time, cancellation);
+        var deadline = new CommandDeadline(_time, patience);
         // Whether an attempt without a response may have run, or may still run.
         var isUnsettled = false;
         for (var pause = Pauses.First; ;)
@@ -38,6 +40,7 @@ internal sealed class Submitter(IHotStuffClient client)
             var isTransient = true;
             try
             {
+                deadline.ApplyTo(request);
                 var (status, answer, receipt) = await AttemptAsync(request, withReceipt, bound.Token);
                 // The chain's time has passed the deadline of all attempts, and has not yet made the replicas forget one that ran.
                 isUnsettled &= answer.Span is not [(byte)AnswerKind.TooLate, ..];

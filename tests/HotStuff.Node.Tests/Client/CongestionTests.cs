@@ -65,6 +65,28 @@ public sealed class CongestionTests
         Assert.InRange(client.Statistics.Resends, 8, 12);
     }
 
+    [Fact]
+    public async Task A_waiting_command_that_would_arrive_after_its_deadline_is_not_sent()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        var held = new TaskCompletionSource<Action>(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) => held.TrySetResult(() => cluster.Execute(batch)));
+        await using var client = await ConnectAsync(cluster);
+        var slow = client.SubmitAsync(new byte[Large]).AsTask();
+        var execute = await held.Task;
+        _time.Advance(2 * Second);
+        execute();
+        await slow;
+
+        _ = client.SubmitManyAsync(Commands(10), new Sink()).AsTask();
+        new CommandDeadline(_time, 10 * Second).ApplyTo(new byte[Large]);
+        var late = client.SubmitAsync(new byte[Large]).AsTask();
+        _time.Advance(7 * Second);
+
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => late.WaitAsync(20 * Second));
+        Assert.Equal((ClientFailure.TimedOut, false), (failure.Reason, failure.MayHaveRun));
+    }
+
     [Theory]
     [InlineData(160_000)]
     [InlineData(3_000_000)]
