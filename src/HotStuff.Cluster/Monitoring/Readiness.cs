@@ -46,7 +46,12 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         // An observer needs only one honest source.
         var needed = isObserver ? committee.OneHonest : committee.Quorum - 1;
         if (status.PeersProven < needed)
-            return new($"{status.PeersProven} peers have proven who they are, {needed} are needed", TooFewPeers);
+        {
+            return new(
+                $"{status.PeersProven} peers have proven who they are, {needed} are needed; check that they run and can dial this node",
+                TooFewPeers);
+        }
+
         if (protocol.IsRemembering)
             return new($"it asks the others what it signed before, and votes for nothing until they have answered", Recovering);
         if (protocol.Floor >= Salvage.FirstView)

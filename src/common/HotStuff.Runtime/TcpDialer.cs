@@ -81,6 +81,7 @@ internal static class TcpDialer
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            TcpSetup.BeforeConnect(socket, address);
             await socket.ConnectAsync(address, port, cancellation).ConfigureAwait(false);
             TcpSetup.Apply(socket);
             // Linux can connect an unused ephemeral port to itself, which blocks later listeners.

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace HotStuff;
@@ -12,6 +13,10 @@ internal static class TcpSetup
     private const int IdleSeconds = 5;
     private const int Probes = 7;
 
+    // With their headers, such segments fit into the smallest MTU that IPv6 allows, and so into any VPN's.
+    private const int SegmentBytes = 1220;
+
+    private const int LinuxMaxSegment = 2; // TCP_MAXSEG
     private const int LinuxNotSentLowWater = 25; // TCP_NOTSENT_LOWAT
     private const int MacNotSentLowWater = 0x201;
     private const int MacRetransmitSeconds = 0x80; // TCP_RXT_CONNDROPTIME
@@ -22,6 +27,14 @@ internal static class TcpSetup
     private static readonly Action<Socket>[] UnsentLimit = OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()
         ? Supported([Raw(OperatingSystem.IsLinux() ? LinuxNotSentLowWater : MacNotSentLowWater, 64 * 1024)])
         : [];
+
+    private static readonly Action<Socket>[] SegmentLimit =
+        OperatingSystem.IsLinux() ? Supported([Raw(LinuxMaxSegment, SegmentBytes)]) : [];
+
+    /// <summary>
+    /// Makes both ends send small packets. Where a firewall drops ICMP, Linux by default never learns that a tunnel drops larger ones.
+    /// </summary>
+    public static void BeforeConnect(Socket socket, IPAddress to) => TrySet(socket, IPAddress.IsLoopback(to) ? [] : SegmentLimit);
 
     /// <summary>
     /// Disables Nagle's algorithm, keeps an idle connection known to firewalls, and ends it after <see cref="MaxSilence"/>. Never throws.
