@@ -45,8 +45,8 @@ public abstract record Effect
     /// <summary>Forward commands to a replica that proposes sooner.</summary>
     public sealed record PassOn(ReplicaId To, ImmutableArray<CommandSegment> Segments) : Effect
     {
-        /// <summary>Whether the commands are queued behind votes on the link.</summary>
-        internal bool IsBulk { get; init; }
+        /// <inheritdoc cref="Send.IsObsolete"/>
+        internal Func<bool>? IsObsolete { get; init; }
     }
 
     /// <summary>Tell local clients that their commands were rejected.</summary>

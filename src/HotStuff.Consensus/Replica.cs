@@ -196,6 +196,9 @@ public sealed class Replica
     /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> passes it the peers' messages.</summary>
     internal Disseminator Disseminate(LaneContext context, long firstNumber) => _pool.Disseminate(context, firstNumber);
 
+    /// <inheritdoc cref="SendQueues"/>
+    internal void Watch(SendQueues queues) => _pool.Watch(queues);
+
     /// <inheritdoc cref="Mempool.AcceptsFromPeer"/>
     internal void LimitPeers(Func<ReplicaId, CommandSegment, bool> accepts) => _pool.Mempool.AcceptsFromPeer = accepts;
 

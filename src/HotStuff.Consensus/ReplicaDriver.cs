@@ -41,6 +41,8 @@ internal sealed class ReplicaDriver
 
     public Replica Replica { get; private set; }
 
+    public SendQueues Queues => _context.Queues;
+
     /// <summary>
     /// Sees the effects of each event before they are routed and their timers stretched. A Byzantine host may replace the effects.
     /// </summary>
@@ -71,10 +73,14 @@ internal sealed class ReplicaDriver
     public ImmutableArray<Effect> Handle(ReplicaEvent input, ClockReading now)
     {
         _context.Now = now.Steady;
+        _lanes?.ReadSendQueues();
+        _views.AreLinksFull = _context.AreLinksFull;
         _context.Timeout = _views.Timeout;
         Replica.SetTiming(now.Steady, _views.Short);
         Replica.Tick(now.Steady, _views.BaseTimeout);
         var effects = Advance(input, now.TimeOfDay);
+        if (input is ReplicaEvent.TimerFired { Timer.Kind: TimerKind.Complaint or TimerKind.Inquiry or TimerKind.End })
+            effects = WithoutQueuedRepeats(effects);
         _lanes?.Send();
         effects = effects.AddRange(_context.Drain());
         if (input is not ReplicaEvent.LinksChanged)
@@ -119,6 +125,18 @@ internal sealed class ReplicaDriver
             return Replica.Advance(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = from }, timeOfDay);
         _earlyBatches.Add(from, batch, MempoolBounds.Of(Replica.Options, Replica.Committee).PeerBytes);
         return [];
+    }
+
+    /// <summary>Leaves out the peers that may not have been sent the last copy yet. The timer tries them again.</summary>
+    private ImmutableArray<Effect> WithoutQueuedRepeats(ImmutableArray<Effect> effects)
+    {
+        var congested = Replica.Setup.Peers.Where(peer => Queues.To(peer).HasUrgent).ToImmutableArray();
+        return congested.IsEmpty ? effects :
+        [
+            .. effects
+                .Where(effect => effect is not Effect.Send { Message: Complaint or Vote or Inquiry } send || !congested.Contains(send.To))
+                .Select(effect => effect is Effect.Broadcast { Message: EndShare } share ? share with { Except = congested } : effect),
+        ];
     }
 
     private void Route(Effect effect)
@@ -174,6 +192,7 @@ internal sealed class ReplicaDriver
 
     private void OpenLanes(Disseminator? earlier, ClockReading now)
     {
+        Replica.Watch(Queues);
         // Lane numbers rise by one per batch, so the timestamp of a later start, in microseconds, is above all earlier numbers.
         var firstNumber = Math.Max(1, (now.TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
         _lanes = _settings.SpreadAbove > 0 && Replica.IsValidator ? Replica.Disseminate(_context, firstNumber) : null;

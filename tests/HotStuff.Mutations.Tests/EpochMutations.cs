@@ -94,7 +94,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "a salvage is not forwarded to other replicas",
             "src/HotStuff.Consensus/Epochs/PendingChange.cs",
-            "outbox.Add(new Effect.PassOn(peer, [change]));",
+            "forwarding.ForwardChange(peer, change, _copies);",
             "_ = peer;",
             ["decision of operators chained"],
             Standstill),

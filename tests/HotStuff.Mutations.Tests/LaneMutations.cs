@@ -15,7 +15,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
     // Both ways to stop the chain need these two faults, too.
     private static readonly Change[] RestartedWaitBlocksQueue =
     [
-        new(Router, "IsMoving(entry.Lane, entry.Number, waiting.Batch.Arrived)", "IsMoving(entry.Lane, entry.Number, entry.Arrived)"),
+        new(Router, "entry.Lane, entry.Number, since", "entry.Lane, entry.Number, entry.Arrived"),
         new("src/HotStuff.Consensus/Commands/BlockSelection.cs", "next.SkippedClients > MaxSkippedClients", "next.SkippedClients > 0"),
     ];
 
@@ -25,7 +25,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             "each signature of a waiting batch is a new batch in the lane",
             [
                 .. RestartedWaitBlocksQueue,
-                new(Router, "long.MaxValue, waiting.Batch.Arrived", "long.MaxValue, context.Now"),
+                new(Router, "long.MaxValue, since", "long.MaxValue, context.Now"),
                 new("src/HotStuff.Consensus/Commands/CommandPool.cs", "!arrived.PassedOn && !mempool.IsOwn(segment.Key)", "!arrived.PassedOn"),
                 new(
                     Disseminator,

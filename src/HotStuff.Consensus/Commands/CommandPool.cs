@@ -16,7 +16,7 @@ internal sealed class CommandPool(
 {
     public Mempool Mempool => mempool;
 
-    public PendingChange Change { get; } = new(setup, tree, leadership, forwarding, salvage, outbox);
+    public PendingChange Change { get; } = new(setup, tree, leadership, forwarding, salvage);
 
     /// <summary>Null without dissemination.</summary>
     public Disseminator? Lanes => forwarding.Lanes;
@@ -29,6 +29,8 @@ internal sealed class CommandPool(
 
     /// <summary>Whether anything waits that this epoch can still order.</summary>
     public bool HasWork => !tree.IsEpochClosed && (!mempool.IsEmpty || Change.IsPending);
+
+    public void Watch(SendQueues queues) => forwarding.Queues = queues;
 
     public Disseminator Disseminate(LaneContext context, long firstNumber) =>
         forwarding.Lanes = new Disseminator(context, setup.Options, mempool, firstNumber);

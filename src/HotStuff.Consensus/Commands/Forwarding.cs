@@ -11,6 +11,10 @@ internal sealed class Forwarding(
 {
     private const int TicksInTimeout = 4;
 
+    // The pause between two copies of a batch to one peer doubles from half a view timeout to four base timeouts.
+    private const int FirstPause = TicksInTimeout / 2;
+    private const int MaxPause = 4 * TicksInTimeout;
+
     private bool _timerRuns;
 
     // Whether commands committed since the last forwarding tick.
@@ -30,18 +34,21 @@ internal sealed class Forwarding(
     /// <summary>The disseminator, which delivers batches through lanes; null if dissemination is off.</summary>
     public Disseminator? Lanes { get; set; }
 
+    public SendQueues Queues { get; set; } = new();
+
     public void NoteCommitted(Block block) => _hasCommittedCommands |= !block.IsEmpty;
 
     /// <summary>Sends a peer the batches that no lane delivers, up to one block's worth per view or timeout.</summary>
     /// <remarks>
     /// A view is already long enough for a leader to send one block. A higher limit would let a client's backlog saturate a slow link.
     /// </remarks>
-    public void Forward(ReplicaId peer, ImmutableArray<CommandSegment> segments)
+    public void Forward(ReplicaId peer, ImmutableArray<CommandSegment> segments, bool isOverdue = false)
     {
         if (_forwardedIn != pacemaker.View)
             _forwarded.Clear();
         _forwardedIn = pacemaker.View;
-        var needed = Lanes?.Router.StillNeeded(peer, segments) ?? segments;
+        var due = segments.RemoveAll(segment => !IsDue(CopiesOf(segment), peer));
+        var needed = Lanes?.Router.StillNeeded(peer, due) ?? due;
         var bytes = _forwarded.GetValueOrDefault(peer);
         var count = 0;
         while (count < needed.Length && bytes < options.Limits.MaxBlockBytes)
@@ -50,7 +57,14 @@ internal sealed class Forwarding(
             return;
         _forwarded[peer] = bytes;
         var sent = count == needed.Length ? needed : needed[..count];
-        outbox.Add(new Effect.PassOn(peer, sent) { IsBulk = Lanes?.IsBulk(peer, sent) == true });
+        Send(peer, sent, [.. sent.Select(CopiesOf)], isBulk: isOverdue || Lanes?.IsBulk(peer, sent) == true);
+    }
+
+    /// <summary>Sends a peer an epoch change, which is not in the mempool and not subject to its limits.</summary>
+    public void ForwardChange(ReplicaId peer, CommandSegment change, SentCopies copies)
+    {
+        if (IsDue(copies, peer))
+            Send(peer, [change], [copies], isBulk: false);
     }
 
     /// <summary>Forwards local commands that missed a block to the next leader, so they need not wait a rotation.</summary>
@@ -115,7 +129,7 @@ internal sealed class Forwarding(
         if (!overdue.IsEmpty)
         {
             foreach (var replica in committee.Members.Where(replica => replica != self))
-                Forward(replica, overdue);
+                Forward(replica, overdue, isOverdue: true);
         }
         else if (mempool is { IsEmpty: false, OwnCommands: 0 }
             && tree.Find(certified) is { } tip && !tree.AwaitsCommit(tip.Id, pacemaker.View))
@@ -129,6 +143,27 @@ internal sealed class Forwarding(
 
         if (!mempool.IsEmpty)
             EnsureTimer();
+    }
+
+    private SentCopies CopiesOf(CommandSegment pending) => mempool.Find(pending.Key)!.Forwarded;
+
+    private bool IsDue(SentCopies copies, ReplicaId peer) =>
+        copies.To(peer) is not { } last || (_ticks >= last.DueTick && Queues.HasSent(peer, last.QueuedBy));
+
+    /// <summary>Only first copies may go ahead of votes. Others are dropped from the send queue once their batches are committed.</summary>
+    private void Send(ReplicaId peer, ImmutableArray<CommandSegment> segments, SentCopies[] copies, bool isBulk)
+    {
+        // The ticks themselves slow down when the view timeout backs off.
+        var maxPause = Math.Max(FirstPause, (int)(MaxPause * options.Pacemaker.BaseTimeout / pacemaker.Timeout));
+        foreach (var ofBatch in copies)
+        {
+            var last = ofBatch.To(peer);
+            var pause = last is null ? FirstPause : Math.Min(2 * last.Pause, maxPause);
+            ofBatch.Add(new(peer, pause, _ticks + pause, Queues.Now + pacemaker.Timeout));
+            isBulk |= last is not null;
+        }
+
+        outbox.Add(new Effect.PassOn(peer, segments) { IsObsolete = isBulk ? () => copies.All(ofBatch => ofBatch.IsObsolete) : null });
     }
 
     private ImmutableArray<CommandSegment> PickOwnThatFitted(Block block)

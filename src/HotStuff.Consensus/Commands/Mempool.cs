@@ -279,6 +279,7 @@ public sealed class Mempool
         {
             _byKey.Remove(copy.Segment.Key);
             Commands -= copy.Segment.Count;
+            copy.Batch.Forwarded.IsObsolete = true;
         }
 
         Removed?.Invoke(copy);

@@ -6,8 +6,13 @@ namespace HotStuff.Consensus;
 /// <param name="arrived">When the first copy arrived.</param>
 internal sealed class PendingBatch(TimeSpan arrived)
 {
-    /// <summary>Every timeout for this batch counts from this time. Later copies and signatures do not reset it.</summary>
+    /// <summary>Later copies and signatures do not reset this time, so they restart no timeout.</summary>
     public TimeSpan Arrived => arrived;
+
+    /// <summary>When a lane first delivered the batch to this replica, or took it from this replica to a quorum. Set only once.</summary>
+    public TimeSpan? Disseminated { get; set; }
+
+    public SentCopies Forwarded { get; } = new();
 
     public List<WaitingSegment> Copies { get; } = new(1);
 

@@ -32,7 +32,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     public Func<WaitingSegment, CommandSegment?> Admission()
     {
         var held = lanes.IsEmpty ? [] : marks.OfQuorum();
-        var stalledBytes = 0L;
+        var (stalledBytes, wholeBytes) = (0L, 0L);
         return waiting =>
         {
             // Propose whichever signed copy of the batch a quorum has received. Otherwise a client that keeps re-signing a batch could keep
@@ -40,8 +40,9 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
             if (lanes.Find(waiting.Segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
                 return confirmed.Segment;
             var route = RouteOf(waiting);
-            if (route == Route.InFlight || (route == Route.Stalled && context.IsLarge(stalledBytes)))
+            if (route == Route.InFlight || (route == Route.Stalled && context.IsLarge(stalledBytes)) || context.MayDelayView(wholeBytes))
                 return null;
+            wholeBytes += waiting.Segment.Encoded.Length;
             stalledBytes += route == Route.Stalled ? waiting.Segment.Encoded.Length : 0;
             return waiting.Segment;
         };
@@ -58,7 +59,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
             return segments;
         var routed = segments.Select(segment => (Segment: segment, Route: RouteOf(segment.Key))).ToList();
         var areFew = !context.IsLarge(routed.Sum(one => one.Route == Route.Direct ? one.Segment.Encoded.Length : 0L));
-        var mayRepeat = context.Now >= _nextRepeat.GetValueOrDefault(peer);
+        var mayRepeat = context.Now >= _nextRepeat.GetValueOrDefault(peer) && !sender.IsSending && context.Queues.To(peer).Bytes == 0;
         var needed = ImmutableArray.CreateBuilder<CommandSegment>();
         var repeated = 0L;
         foreach (var (segment, route) in routed)
@@ -71,7 +72,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         }
 
         if (repeated > 0)
-            _nextRepeat[peer] = context.Now + context.WaitFor(1, repeated * RepeatsShare);
+            _nextRepeat[peer] = context.Now + context.WaitFor(1, context.LinkTime(repeated * RepeatsShare));
         return needed.ToImmutable();
     }
 
@@ -86,15 +87,16 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     {
         if (sender.IsHeld(waiting))
             return Route.InFlight;
+        var since = waiting.Batch.Disseminated ?? waiting.Batch.Arrived;
         if (waiting.Delivery == Delivery.Queued)
-            return IsMoving(sender.Lane, long.MaxValue, waiting.Batch.Arrived) ? Route.InFlight : Route.Stalled;
+            return IsMoving(waiting, sender.Lane, long.MaxValue, since) ? Route.InFlight : Route.Stalled;
         var origin = context.Committee.PositionOf(waiting.Queue.Peer ?? context.Self);
         var route = Route.Direct;
         foreach (var entry in lanes.Find(waiting.Segment))
         {
             if (waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin)
                 continue;
-            if (IsMoving(entry.Lane, entry.Number, waiting.Batch.Arrived))
+            if (IsMoving(waiting, entry.Lane, entry.Number, since))
                 return Route.InFlight;
             route = Route.Stalled;
         }
@@ -105,11 +107,14 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     /// <summary>
     /// Whether the lane has not yet had enough time to deliver the batch, or its earlier batches are still being committed.
     /// </summary>
-    private bool IsMoving(Lane lane, long number, TimeSpan arrived)
+    private bool IsMoving(WaitingSegment waiting, Lane lane, long number, TimeSpan since)
     {
-        var waited = context.Now - arrived;
+        if (lane == sender.Lane && sender.IsSending && waiting.Batch.Disseminated is null)
+            return true;
+        var waited = context.Now - since;
         var backlog = lane.Bytes + (lane == sender.Lane ? sender.QueuedBytes : 0);
-        return waited < context.WaitFor(StallTimeouts, StallTimeouts * backlog)
+        var ofBatch = context.MaxLinkTime(waiting.Segment.Encoded.Length);
+        return waited < context.WaitFor(StallTimeouts, StallTimeouts * (context.LinkTime(backlog) + ofBatch))
             || (number > lane.Committed.Number && context.Now - lane.Committed.At < StallTimeouts * context.Timeout
                 && waited < LaneContext.MaxWaitTimeouts * context.Timeout);
     }

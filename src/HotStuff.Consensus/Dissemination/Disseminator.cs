@@ -110,6 +110,7 @@ internal sealed class Disseminator
                 // pending, although no peer has it.
                 if (_mempool.WasCommitted(batch.Segment.Key))
                     _lanes.Remove(entry);
+                _mempool.Find(batch.Segment.Key)?.Disseminated ??= Now;
                 Watermarks.Renew();
                 break;
             case LaneWatermarks marks:
@@ -133,6 +134,9 @@ internal sealed class Disseminator
 
     public void OnLinksChanged() => _sender.UpdateReaders();
 
+    /// <summary>Called before each step of the replica.</summary>
+    public void ReadSendQueues() => _sender.ReadSendQueues();
+
     /// <summary>Sends local batches that are due. Called after each step of the replica.</summary>
     public void Send() => _sender.Send();
 
@@ -146,8 +150,10 @@ internal sealed class Disseminator
 
     public void OnCommitted(Block block)
     {
-        var isLarge = _context.IsLarge(block.Segments.Sum(segment => segment.Encoded.Length));
-        _smallBlocks = isLarge ? 0 : Math.Min(_smallBlocks + 1, QuietBlocks);
+        var payload = block.Segments.Sum(segment => (long)segment.Encoded.Length);
+        // Each byte was sent n-1 times, by n links at best.
+        _context.Speed.Add(payload * (_committee.Size - 1.0) / _committee.Size, Now);
+        _smallBlocks = _context.IsLarge(payload) ? 0 : Math.Min(_smallBlocks + 1, QuietBlocks);
         _emptyBlocks = block.IsEmpty ? _emptyBlocks + 1 : 0;
         _committedAt = Now;
         Settle(block);

@@ -15,7 +15,7 @@ internal enum PeerLanes
 
 /// <summary>The time, the links and the output that all parts of dissemination share. Kept across epochs.</summary>
 /// <param name="self">This replica.</param>
-/// <param name="spreadAbove">The bytes that this replica's link sends in <see cref="ThresholdTime"/>.</param>
+/// <param name="spreadAbove">The most bytes that this replica's link sends in <see cref="ThresholdTime"/>.</param>
 internal sealed class LaneContext(ReplicaId self, long spreadAbove)
 {
     /// <summary>The dissemination threshold is taken to be the number of bytes that this replica's link sends in this time.</summary>
@@ -24,7 +24,14 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>The upper bound on any wait for a lane, in view timeouts.</summary>
     public const int MaxWaitTimeouts = 16;
 
+    // Half of the default view timeout.
+    private static readonly TimeSpan MaxBroadcast = TimeSpan.FromMilliseconds(125);
+
+    // Bridges the gaps between a gateway's batches.
+    private static readonly TimeSpan StaysFull = TimeSpan.FromSeconds(10);
+
     private readonly ImmutableArray<Effect>.Builder _effects = ImmutableArray.CreateBuilder<Effect>();
+    private TimeSpan _fullUntil;
 
     public ReplicaId Self => self;
 
@@ -32,7 +39,11 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     public required Committee Committee { get; set; }
 
     /// <summary>The monotonic time of the current input.</summary>
-    public TimeSpan Now { get; set; }
+    public TimeSpan Now { get => Queues.Now; set => Queues.Now = value; }
+
+    public SendQueues Queues { get; } = new();
+
+    public ProvenSpeed Speed { get; } = new();
 
     /// <summary>The current view timeout.</summary>
     public required TimeSpan Timeout { get; set; }
@@ -40,18 +51,45 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>The connected peers.</summary>
     public IReadOnlyDictionary<ReplicaId, PeerLanes> Links { get; set; } = ImmutableDictionary<ReplicaId, PeerLanes>.Empty;
 
+    /// <summary>Whether this replica's lane has recently had to wait for the links to a quorum.</summary>
+    public bool AreLinksFull => Now < _fullUntil;
+
     public PeerLanes LinkTo(ReplicaId peer) => Links.GetValueOrDefault(peer);
 
     public bool Reads(ReplicaId peer) => LinkTo(peer) == PeerLanes.Reads && Committee.Contains(peer);
 
-    /// <summary>Whether sending a payload to all peers takes more bytes than the dissemination threshold.</summary>
-    public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove;
+    /// <summary>The backlog of the slowest link that a quorum needs. Faulty peers cannot raise it by not reading.</summary>
+    public SendBacklog BacklogToQuorum()
+    {
+        if (Queues.Read is null)
+            return default;
+        return Committee.Members.Where(Reads).Select(Queues.To)
+            .OrderBy(backlog => (backlog.Age, backlog.Bytes)).Take(Committee.Quorum - 1).LastOrDefault();
+    }
 
-    /// <summary>The time in which a link sends a payload to all peers.</summary>
-    public TimeSpan LinkTime(long payload) => ThresholdTime * ((double)payload * (Committee.Size - 1) / Math.Max(spreadAbove, 1024));
+    /// <summary>Whether a payload should be disseminated instead of being sent to all peers by a leader.</summary>
+    public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove || MayDelayView(payload);
 
-    /// <summary>A number of view timeouts plus the link time of a payload, up to <see cref="MaxWaitTimeouts"/>.</summary>
-    public TimeSpan WaitFor(int timeouts, long payload) => Timeout * Math.Min(timeouts + (LinkTime(payload) / Timeout), MaxWaitTimeouts);
+    /// <summary>Whether a view might time out if its leader sent more than this payload to all peers.</summary>
+    public bool MayDelayView(long payload) => MaxLinkTime(payload) > MaxBroadcast;
+
+    /// <summary>The time in which a link of the proven speed sends a payload to all peers.</summary>
+    public TimeSpan MaxLinkTime(long payload) => TimeSpan.FromSeconds(payload * (Committee.Size - 1) / Speed.At(Now));
+
+    /// <summary>
+    /// The time to allow for sending a payload to all peers. Faulty replicas can use it up, so it follows the configured speed unless this
+    /// replica's own links are full.
+    /// </summary>
+    public TimeSpan LinkTime(long payload)
+    {
+        var configured = ThresholdTime * ((double)payload * (Committee.Size - 1) / Math.Max(spreadAbove, 1024));
+        return AreLinksFull && MaxLinkTime(payload) is var proven && proven > configured ? proven : configured;
+    }
+
+    public void NoteFull() => _fullUntil = Now + StaysFull;
+
+    /// <summary>A number of view timeouts plus a time on the link, up to <see cref="MaxWaitTimeouts"/>.</summary>
+    public TimeSpan WaitFor(int timeouts, TimeSpan onLink) => Timeout * Math.Min(timeouts + (onLink / Timeout), MaxWaitTimeouts);
 
     public void Send(ReplicaId to, DisseminationMessage message) => Add(new Effect.Disseminate(to, message));
 

@@ -1,6 +1,7 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Sends the batches of this replica's clients in its own lane, as fast as the peers' mempools have room for them.</summary>
+/// <summary>Sends the batches of this replica's clients in its own lane, as fast as the links and the peers' mempools take them.</summary>
+/// <remarks>A backlog waits here and not in the send queues, so that other clients can overtake it and retries can be dropped.</remarks>
 /// <param name="context">Time, links and output.</param>
 /// <param name="lanes">The lanes of the epoch.</param>
 /// <param name="firstNumber">The first lane number, above all numbers of this replica's earlier runs.</param>
@@ -12,8 +13,14 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     private static readonly Comparer<WaitingSegment> ByArrival =
         Comparer<WaitingSegment>.Create((one, other) => (one.Batch.Arrived, one.Serial).CompareTo((other.Batch.Arrived, other.Serial)));
 
+    // Longer than a busy machine needs to queue and write a message.
+    private static readonly TimeSpan FullAfter = TimeSpan.FromMilliseconds(50);
+
     private readonly SortedSet<WaitingSegment> _queued = new(ByPosition);
     private readonly SortedSet<WaitingSegment> _retries = new(ByArrival);
+
+    // Batches of the lane that may still be in the send queues, oldest first.
+    private readonly Queue<(PendingBatch Batch, TimeSpan QueuedAt)> _leaving = [];
 
     // Peers that have been sent the lane without a gap.
     private readonly HashSet<ReplicaId> _readers = [];
@@ -21,9 +28,18 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     // The virtual time of fair queueing, in bytes: the finish time of the last batch sent.
     private long _virtualTime;
 
+    // The bytes in the send queues to a quorum.
+    private long _unsent;
+
     public Lane Lane { get; } = lanes.All[context.Committee.PositionOf(context.Self)];
 
     public long QueuedBytes { get; private set; }
+
+    /// <summary>Whether the send queues to a quorum still hold batches, so that no other way of sending would be faster.</summary>
+    public bool IsSending => _unsent > 0;
+
+    // The replica takes a step at least four times per timeout, so the links do not run dry.
+    private bool HasFilledLinks => context.Queues.Read is not null && context.MaxLinkTime(_unsent) > context.Timeout / 2;
 
     public void TakeOver(LaneSender earlier) => _readers.UnionWith(earlier._readers.Where(context.Committee.Contains));
 
@@ -57,6 +73,17 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
             _retries.Remove(waiting);
     }
 
+    /// <summary>Starts the timeouts of the batches that have left for a quorum.</summary>
+    public void ReadSendQueues()
+    {
+        var backlog = _leaving.Count > 0 ? context.BacklogToQuorum() : default;
+        _unsent = backlog.Bytes;
+        if (backlog.Age > FullAfter)
+            context.NoteFull();
+        while (_leaving.TryPeek(out var oldest) && (_unsent == 0 || context.Now - backlog.Age > oldest.QueuedAt + FullAfter))
+            _leaving.Dequeue().Batch.Disseminated ??= context.Now;
+    }
+
     /// <summary>Sends the batches that are due.</summary>
     public void Send()
     {
@@ -67,10 +94,19 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
                 Enqueue(retry);
         }
 
-        while (_queued.Min is { } next && Lane.Bytes + next.Segment.Encoded.Length <= lanes.MaxBytes)
+        while (_queued.Min is { } next && Lane.Bytes + next.Segment.Encoded.Length <= lanes.MaxBytes && !HasFilledLinks)
         {
             Dequeue(next);
+            // Another gateway has sent the batch meanwhile.
+            if (lanes.Find(next.Segment).Any())
+            {
+                next.Delivery = Delivery.Retry;
+                continue;
+            }
+
+            _unsent += next.Segment.Encoded.Length;
             _virtualTime = Math.Max(_virtualTime, next.LanePosition + next.Segment.Encoded.Length);
+            _leaving.Enqueue((next.Batch, context.Now));
             var batch = MessageOf(lanes.Add(Lane, Lane.Last == 0 ? firstNumber : Lane.Last + 1, next.Segment, context.Now));
             foreach (var peer in context.Committee.Members.Where(_readers.Contains))
                 context.Send(peer, batch);

@@ -1,14 +1,14 @@
 namespace HotStuff.Consensus;
 
 /// <summary>The epoch change that waits for a block.</summary>
-internal sealed class PendingChange(
-    ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, SalvageRules salvage, Outbox outbox)
+internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, SalvageRules salvage)
 {
     // The view of the last salvage decision that each validator has forwarded, and so follows.
     private readonly Dictionary<ReplicaId, View> _followed = [];
 
     // Whether the change was submitted locally.
     private bool _isOwn;
+    private SentCopies _copies = new();
 
     public CommandSegment? Batch { get; private set; }
 
@@ -31,6 +31,7 @@ internal sealed class PendingChange(
         if (decision is not null && !salvage.MayFollow(decision, CountFollowers(decision, sender) >= setup.Committee.OneHonest))
             return false;
         (Batch, _isOwn, salvage.Views.Decision) = (change, !isForwarded, decision);
+        _copies = new();
         Forward();
         return true;
     }
@@ -46,11 +47,11 @@ internal sealed class PendingChange(
         if (_isOwn || salvage.Decision is not null)
         {
             foreach (var peer in setup.Peers)
-                outbox.Add(new Effect.PassOn(peer, [change]));
+                forwarding.ForwardChange(peer, change, _copies);
         }
         else if (leadership.NextProposer != setup.Self)
         {
-            outbox.Add(new Effect.PassOn(leadership.NextProposer, [change]));
+            forwarding.ForwardChange(leadership.NextProposer, change, _copies);
         }
 
         forwarding.EnsureTimer();

@@ -11,12 +11,17 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     private const int Kept = 31;
     private const int MinSamples = 7;
 
+    // A full link queues and drops packets, and TCP can take this long to retransmit one.
+    private static readonly TimeSpan ViewOnFullLinks = TimeSpan.FromMilliseconds(400);
+
     private readonly TimeSpan[] _lengths = new TimeSpan[Kept];
     private long _count;
     private (View View, TimeSpan At)? _began;
     private TimeSpan _last = settings.StartTimeout;
     private TimeSpan _median;
-    private double _factor = 1;
+
+    /// <summary>Stretches the timers at once. The median would follow only after 16 views, which may all time out.</summary>
+    public bool AreLinksFull { get; set; }
 
     /// <summary>The stretched base timeout, or the last view's if that was longer.</summary>
     public TimeSpan Timeout => Stretch(_last > settings.BaseTimeout ? _last : settings.BaseTimeout);
@@ -26,6 +31,10 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
 
     /// <summary>The lower quartile, which leaves out views whose leaders waited for commands; null without enough samples.</summary>
     public TimeSpan? Short { get; private set; }
+
+    private TimeSpan Typical => AreLinksFull && _median < ViewOnFullLinks ? ViewOnFullLinks : _median;
+
+    private double Factor => Math.Max(1, viewsInTimeout * Typical / settings.BaseTimeout);
 
     /// <summary>Observes an effect, and returns it with a stretched duration if it starts a timer.</summary>
     public Effect Follow(Effect effect, TimeSpan now)
@@ -59,7 +68,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     }
 
     private TimeSpan Stretch(TimeSpan duration) =>
-        duration * _factor < settings.MaxTimeout ? duration * _factor : duration > settings.MaxTimeout ? duration : settings.MaxTimeout;
+        duration * Factor < settings.MaxTimeout ? duration * Factor : duration > settings.MaxTimeout ? duration : settings.MaxTimeout;
 
     private void Add(TimeSpan length)
     {
@@ -71,6 +80,5 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         sorted.Sort();
         _median = sorted[sorted.Length / 2];
         Short = sorted[sorted.Length / 4];
-        _factor = Math.Max(1, viewsInTimeout * _median / settings.BaseTimeout);
     }
 }

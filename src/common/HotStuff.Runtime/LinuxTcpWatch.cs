@@ -22,7 +22,7 @@ internal static class LinuxTcpWatch
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly ConditionalWeakTable<Socket, object?> Watched = [];
-    private static readonly bool IsSupported = TcpSetup.Supported([socket => ReadInfo(socket, new byte[InfoBytes])]).Length > 0;
+    public static readonly bool IsSupported = TcpSetup.Supported([socket => ReadInfo(socket, new byte[InfoBytes])]).Length > 0;
     private static readonly Lazy<ITimer> Checking = new(Start);
 
     /// <summary>Watches a connected socket until it is disposed or collected.</summary>

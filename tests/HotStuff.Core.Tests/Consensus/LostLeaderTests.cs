@@ -45,10 +45,10 @@ public sealed class LostLeaderTests
     }
 
     [Fact]
-    public void Commands_that_may_have_gone_to_a_disconnected_replica_go_to_the_next_leader()
+    public void When_a_replica_disconnects_the_next_leader_gets_the_commands_that_it_has_not_been_sent()
     {
         var replica = _inputs.Started(3);
-        replica.Advance(Commands());
+        replica.Advance(new ReplicaEvent.CommandsArrived(Commands().Segments, PassedOn: true) { ForwardedBy = new ReplicaId(0) });
         var passed = Assert.Single(Lose(replica, 0).OfType<Effect.PassOn>());
         Assert.Equal((1, 1), (passed.To.Index, passed.Segments.Length));
         Assert.Empty(Lose(replica, 1).OfType<Effect.PassOn>());

@@ -10,13 +10,14 @@ internal sealed class DrivenReplica
 
     /// <param name="spreadAbove">By default every batch is disseminated.</param>
     /// <param name="options">Null for defaults.</param>
-    public DrivenReplica(long spreadAbove = 1, ReplicaOptions? options = null)
+    /// <param name="viewsInTimeout">By default no timer is stretched.</param>
+    public DrivenReplica(long spreadAbove = 1, ReplicaOptions? options = null, int viewsInTimeout = 0)
     {
         var committee = _cluster.Keys.Committee;
         var replica = new Replica(
             committee, _cluster.Rules, _cluster.Leaders, _cluster.Keys.Signers[2], options ?? DefaultOptions,
             RecoveredState.Fresh(committee.Chain));
-        Driver = new ReplicaDriver(replica, new DriverSettings(spreadAbove, ViewsInTimeout: 0), new ClockReading(Now, DateTimeOffset.UnixEpoch));
+        Driver = new ReplicaDriver(replica, new DriverSettings(spreadAbove, viewsInTimeout), new ClockReading(Now, DateTimeOffset.UnixEpoch));
         Handle(new ReplicaEvent.Started());
         Link(PeerLanes.Reads);
     }

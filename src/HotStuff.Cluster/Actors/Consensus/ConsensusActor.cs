@@ -44,6 +44,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _operated = new OperatedReplica(setup, _runtime.Time);
         _driver = new ReplicaDriver(setup.Replica, setup.Driver, Now) { Intercept = _operated.Intercept };
         _interpreter = new EffectInterpreter(setup, _driver, Context.GetLogger(), _runtime);
+        _driver.Queues.Read = peer => _interpreter.BacklogTo(peer);
         _group = setup.Writer is null ? null : new GroupCommit();
         _shares = _group is null ? null : new EffectShares(_group);
     }

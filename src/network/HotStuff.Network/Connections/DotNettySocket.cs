@@ -22,12 +22,15 @@ internal sealed class DotNettySocket : ChannelHandlerAdapter, IReadCounter
     public static IChannel? ChannelOf(AssociationHandle connection) =>
         connection.GetType().GetField("_channel", Hidden)?.GetValue(connection) as IChannel;
 
+    public static Socket? SocketOf(IChannel channel) =>
+        channel is AbstractSocketChannel ? typeof(AbstractSocketChannel).GetField("Socket", Hidden)?.GetValue(channel) as Socket : null;
+
     /// <summary>Sets up the connection's socket. Null for a connection of another transport.</summary>
     public static DotNettySocket? Attach(AssociationHandle connection)
     {
         if (ChannelOf(connection) is not AbstractSocketChannel channel)
             return null;
-        if (typeof(AbstractSocketChannel).GetField("Socket", Hidden)?.GetValue(channel) is Socket socket)
+        if (SocketOf(channel) is { } socket)
             TcpSetup.Apply(socket);
         var attached = new DotNettySocket();
         channel.Pipeline.AddFirst(attached);

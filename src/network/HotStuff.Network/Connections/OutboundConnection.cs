@@ -11,12 +11,11 @@ namespace HotStuff.Network;
 /// </summary>
 internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate, Address peer) : FilteredConnection(below, peer)
 {
-    private readonly DotNettyBacklog? _backlog = below is SocketConnection ? null : DotNettyBacklog.Of(below);
+    private readonly DotNettySender? _dotNetty = gate.SenderOf(below);
     private ReplicaId? _replica;
     private bool _hasHandshake;
 
-    /// <summary>Whether the connection has send queues with priorities, which Akka.Remote's endpoints cannot use.</summary>
-    public bool TakesFramesDirectly => Below is SocketConnection;
+    public SendBacklog Backlog => (Below as SocketConnection)?.Backlog ?? _dotNetty?.Backlog ?? default;
 
     private bool IsStranger => Below is SocketConnection { IsStranger: true };
 
@@ -24,17 +23,24 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
     {
         var isAllowed = !IsStranger
             || (AkkaFrame.TryParse(payload.Memory) is { } frame && MaySend(Encoding.UTF8.GetString(frame.Manifest.Span)));
-        if (isAllowed && (_backlog is null || _backlog.Bytes < gate.MaxQueuedBytes))
-            return Below.Write(payload);
-        gate.Links.CountUnsent();
-        return true;
+        if (!isAllowed || _dotNetty?.BufferedBytes >= gate.MaxQueuedBytes)
+        {
+            gate.Links.CountUnsent();
+            return true;
+        }
+
+        _dotNetty?.NoteWriting();
+        var isWritten = Below.Write(payload);
+        _dotNetty?.NoteWritten();
+        return isWritten;
     }
 
     /// <summary>
-    /// Sends to the peer's entry actor, if <see cref="TakesFramesDirectly"/>. A closed connection silently loses the message.
+    /// Sends to the peer's entry actor: directly with the socket transport, and otherwise through <paramref name="remote"/>.
+    /// A closed connection silently loses the message.
     /// <paramref name="among"/> is given if the peer is an observer, for which no frame is urgent.
     /// </summary>
-    public void Write(AkkaFrameWriter envelope, OutboundFrame frame, bool mayCut = false, ObserverNodes? among = null)
+    public void Write(IActorRef remote, AkkaFrameWriter envelope, OutboundFrame frame, bool mayCut = false, ObserverNodes? among = null)
     {
         if (!MaySend(frame.Manifest))
         {
@@ -42,8 +48,16 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             return;
         }
 
-        var connection = (SocketConnection)Below;
         var urgency = among is not null && frame.Urgency == Urgency.Protocol ? Urgency.Lane : frame.Urgency;
+        if (Below is not SocketConnection connection)
+        {
+            if (urgency == Urgency.Protocol || _dotNetty is null)
+                remote.Tell(frame, ActorRefs.NoSender);
+            else
+                _dotNetty.SendLater(remote, envelope, frame, urgency, mayCut, among);
+            return;
+        }
+
         if (urgency != Urgency.Protocol)
         {
             connection.WriteLater(envelope, frame, urgency, mayCut, among);
@@ -92,7 +106,11 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
         }
     }
 
-    protected override void Forget() => gate.Links.Remove(RemoteAddress, this);
+    protected override void Forget()
+    {
+        _dotNetty?.Close();
+        gate.Links.Remove(RemoteAddress, this);
+    }
 
     private bool MaySend(string manifest) => !IsStranger || !Manifests.HasCommands(manifest);
 

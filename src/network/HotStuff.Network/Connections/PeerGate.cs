@@ -58,6 +58,7 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
 internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
     private readonly ObserverNodeGate _observers = new(RuntimeSetup.Of(system).Time);
+    private readonly CatchUpClock _catchUp = new(RuntimeSetup.Of(system).Time);
     private readonly MailboxDrops _drops = MailboxDrops.Of(system);
     private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
     private ICancelable? _ticking;
@@ -68,6 +69,11 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     public OutboundConnections Links { get; } = OutboundConnections.Of(system);
 
     public long MaxQueuedBytes { get; } = system.Settings.Config.GetByteSize("hotstuff.max-queued-bytes") ?? long.MaxValue;
+
+    /// <summary>The sending side of a connection of DotNetty; null for another transport.</summary>
+    public DotNettySender? SenderOf(AssociationHandle connection) => DotNettySocket.ChannelOf(connection) is { } channel
+        ? new(channel, MaxQueuedBytes, TransportCounters.Of(System), _catchUp, Time)
+        : null;
 
     public ByteString Handshake { get; private set; } = ByteString.Empty;
 

@@ -32,6 +32,8 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     /// <summary>The observers, if the peer is one of them; otherwise null.</summary>
     public ObserverNodes? Among { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    public SendBacklog Backlog => links.Find(_peer)?.Backlog ?? default;
+
     /// <inheritdoc/>
     public override ActorPath Path => remote.Path;
 
@@ -43,8 +45,8 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     {
         var frame = message as OutboundFrame;
         var link = links.Find(_peer);
-        if (frame is not null && link is { TakesFramesDirectly: true })
-            link.Write(_envelope, frame, ReadsFragments, Among);
+        if (frame is not null && link is not null)
+            link.Write(remote, _envelope, frame, ReadsFragments, Among);
         else if (link is not null || (MayDial(frame) && MayHand(frame?.Bytes.Length ?? 0)))
             remote.Tell(message, sender);
         else

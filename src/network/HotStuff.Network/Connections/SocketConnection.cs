@@ -25,7 +25,6 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isClosing;
     private volatile bool _isTrusted;
-    private bool _keepsLittleUnsent;
 
     public SocketConnection(SecuredConnection secured, Address local, Address remote, PeerConnections owner)
         : base(local, remote)
@@ -65,6 +64,8 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
 
     public long WaitingBytes => _sender.QueuedBytes;
 
+    public SendBacklog Backlog => _sender.Backlog;
+
     /// <summary>DotNetty's framing.</summary>
     public static LengthPrefix PrefixUpTo(int maxFrameBytes) => new(HeaderSize, 1, maxFrameBytes, IsLittleEndian: true);
 
@@ -77,9 +78,8 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
     /// <summary>Sends a low-priority frame, which urgent frames overtake; in fragments if <paramref name="mayCut"/>.</summary>
     public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
     {
-        if (!_keepsLittleUnsent && Socket is not null)
-            TcpSetup.KeepLittleUnsent(Socket);
-        _keepsLittleUnsent = true;
+        if (Socket is not null)
+            _sender.UnsentInKernel ??= new KernelSendBuffer(Socket).Unsent;
         _sender.SendLater(envelope, frame, urgency, mayCut, among);
     }
 

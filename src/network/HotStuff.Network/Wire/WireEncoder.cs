@@ -80,7 +80,7 @@ public static class WireEncoder
         return token => new(Manifests.Spread, shared)
         {
             Suffix = WireCodec.SpreadTo(token).ToByteArray(),
-            Urgency = message is LaneBatch ? Urgency.Lane : Urgency.Protocol,
+            Urgency = message switch { LaneBatch => Urgency.Lane, Parts => Urgency.Repair, _ => Urgency.Protocol },
             IsObsolete = (message as LaneBatch)?.IsObsolete,
         };
     }

@@ -34,7 +34,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Pieces _waiting = new(pieceBytes);
-    private Stream? _connection;
+    private Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask>? _write;
     private CancellationToken _cancellation;
     private long _queuedBytes;
     private long _takenBytes;
@@ -66,7 +66,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
             _waiting.Expect(size);
             frame.WriteTo(_waiting);
             CountQueued(size);
-            if (_isBusy || _connection is null || isDeferred)
+            if (_isBusy || _write is null || isDeferred)
                 return Sent.Taken;
             _isBusy = true;
         }
@@ -75,13 +75,13 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         return Sent.Taken;
     }
 
-    /// <summary>Closes the queue. <see cref="RunAsync"/> completes once the queue has drained.</summary>
+    /// <summary>Closes the queue. <c>RunAsync</c> completes once the queue has drained.</summary>
     public void Complete()
     {
         lock (Gate)
         {
             _isCompleted = true;
-            if (!_isBusy && _connection is not null)
+            if (!_isBusy && _write is not null)
                 _ended.TrySetResult();
         }
     }
@@ -100,10 +100,13 @@ internal class SendQueue(int maxBytes, int pieceBytes)
     /// <summary>
     /// Sends until <see cref="Complete"/>, cancellation or a connection failure. The queue does not use the stream afterwards.
     /// </summary>
-    public async Task RunAsync(Stream connection, CancellationToken cancellation)
+    public Task RunAsync(Stream connection, CancellationToken cancellation) => RunAsync(connection.WriteAsync, cancellation);
+
+    /// <inheritdoc cref="RunAsync(Stream, CancellationToken)"/>
+    public async Task RunAsync(Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> write, CancellationToken cancellation)
     {
         lock (Gate)
-            (_connection, _cancellation, _isBusy) = (connection, cancellation, true);
+            (_write, _cancellation, _isBusy) = (write, cancellation, true);
         _ = PumpAsync();
         await using (cancellation.UnsafeRegister(static queue => ((SendQueue)queue!).Complete(), this))
             await _ended.Task;
@@ -121,7 +124,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
     {
         lock (Gate)
         {
-            if (_isBusy || _connection is null)
+            if (_isBusy || _write is null)
                 return;
             _isBusy = true;
         }
@@ -143,7 +146,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         {
             try
             {
-                await _connection!.WriteAsync(piece, _cancellation).ConfigureAwait(false);
+                await _write!(piece, _cancellation).ConfigureAwait(false);
             }
             catch (Exception e) when (e is IOException or InvalidOperationException or OperationCanceledException)
             {

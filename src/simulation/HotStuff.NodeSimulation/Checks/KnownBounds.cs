@@ -24,7 +24,7 @@ internal static class KnownBounds
                 settings.Bounds.MempoolCommands,
                 [
                     "Mempool._byKey", "Mempool._byExpiry", "OriginQueue._byArrival", "OriginQueue._byClient", "OriginQueue._clients",
-                    "ClientQueue.Batches",
+                    "ClientQueue.Batches", "LaneSender._queued", "LaneSender._retries",
                 ]
             ),
             (settings.Consensus.MailboxPeerMessages, ["Backlog._entries"]),
@@ -33,7 +33,7 @@ internal static class KnownBounds
             // For each of its last proposals, a leader notes which batches it has sent to which peer.
             (epochs.Max(epoch => (long)epoch.Committee.Size * epoch.Limits.MaxBlockCommands), ["ProposalCompactor._proposed"]),
             // Lanes have the mempool's limit in bytes, and hold batches.
-            (settings.Bounds.MempoolBytes / 64, ["Lane.Entries", "Lanes._byKey", "Lanes._byExpiry"]),
+            (settings.Bounds.MempoolBytes / 64, ["Lane.Entries", "Lanes._byKey", "Lanes._byExpiry", "LaneSender._leaving"]),
             (RefusalLog.Capacity, ["RefusalLog._oldestFirst"]),
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             // 64 MiB in chunks of 128 KiB.
@@ -49,7 +49,7 @@ internal static class KnownBounds
             (128, ["ClientKeys._young", "ClientKeys._old"]),
             (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
             // The limit is in bytes, and the queued frames are batches and blocks.
-            (settings.Consensus.MaxQueuedBytes / 64, ["PeerSendQueue._queues"]),
+            (settings.Consensus.MaxQueuedBytes / 64, ["DeferredFrames._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),
             (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting", "ChangePusher._waiting"]),
         ];

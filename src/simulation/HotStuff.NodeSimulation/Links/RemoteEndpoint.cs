@@ -59,7 +59,7 @@ internal sealed class RemoteEndpoint(SimulatedProcess process, PeerGate gate, Ac
     private void Flush(OutboundConnection connection)
     {
         foreach (var frame in _buffered)
-            connection.Write(_envelope, frame);
+            connection.Write(this, _envelope, frame);
         _buffered.Clear();
     }
 

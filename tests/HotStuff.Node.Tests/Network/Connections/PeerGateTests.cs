@@ -340,6 +340,35 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         Assert.InRange(TransportCounters.Of(_victim).Unsent, 1, 600);
     }
 
+    [Fact]
+    public async Task A_vote_overtakes_the_batches_that_a_peer_has_not_read()
+    {
+        const int Batches = 100;
+        using var listening = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 32 * 1024 };
+        listening.Bind(new IPEndPoint(IPAddress.Loopback, Peer.Port));
+        listening.Listen();
+        var target = (PeerRef)ConsensusSystem.Resolve(_victim, Peer);
+        target.Tell(Samples.Frames[0], ActorRefs.NoSender);
+        using var peer = new RawPeer(await listening.AcceptAsync().WaitAsync(TimeSpan.FromSeconds(20)));
+        await peer.ReceiveAsync();
+        await peer.SendAsync(AkkaBytes.Associate(Peer));
+        await peer.ReceiveAsync();
+
+        for (var i = 0; i < Batches; i++)
+            target.Tell(new OutboundFrame(Manifests.Spread, new byte[60_000]).InLane(), ActorRefs.NoSender);
+        target.Tell(new OutboundFrame(Manifests.Vote, [7]), ActorRefs.NoSender);
+        Assert.InRange(target.Backlog.Bytes, Batches * 30_000, Batches * 70_000);
+
+        var sizes = new List<int>();
+        while (sizes.Count <= Batches)
+        {
+            if (AkkaFrame.TryParse(await peer.ReceiveAsync())!.Value.Payload.Length is (1 or 60_000) and var size)
+                sizes.Add(size);
+        }
+
+        Assert.InRange(sizes.IndexOf(1), 0, Batches / 2);
+    }
+
     private byte[] Frame(string attack) => attack switch
     {
         // Serializers of Akka: 1 JSON, 6 selections, 16 its small messages, 17 primitives, 22 system messages.

@@ -119,6 +119,20 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
+    public void Batches_wait_while_the_kernel_holds_more_than_a_fragment_and_count_as_backlog()
+    {
+        var queue = Connect(_arrived);
+        queue.UnsentInKernel = () => 60_000;
+        queue.SendLater(Envelope, Frame(50_000), Urgency.Lane, mayCut: true);
+        Run(100);
+        Assert.Equal(new SendBacklog(50_000, TimeSpan.FromMilliseconds(100), HasUrgent: false), queue.Backlog);
+
+        queue.UnsentInKernel = () => 0;
+        Run(100);
+        Assert.Equal((default, 50_000), (queue.Backlog, Assert.Single(Messages()).Length));
+    }
+
+    [Fact]
     public void A_peer_that_knows_no_fragments_gets_whole_frames()
     {
         Connect(_arrived).SendLater(Envelope, Frame(100_000), Urgency.CatchUp, mayCut: false);

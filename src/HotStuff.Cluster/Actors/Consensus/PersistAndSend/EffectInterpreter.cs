@@ -36,6 +36,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         }
     }
 
+    public SendBacklog BacklogTo(ReplicaId peer) => (Peers.Find(peer)?.Target as PeerRef)?.Backlog ?? default;
+
     private string Label(ReplicaId replica) => setup.Owners().Label(replica);
 
     private PeerLink? RecipientOf(ReplicaId replica) => setup.IsRemoved(replica) ? null : Peers.Find(replica);
@@ -236,7 +238,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         if (RecipientOf(passOn.To) is not { } peer)
             return;
         foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, passOn.Segments), setup.Replica.Limits))
-            peer.Target.Tell(passOn.IsBulk ? frame.InLane() : frame, ActorRefs.NoSender);
+            peer.Target.Tell(passOn.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
     }
 
     private void StoreEvidence(Evidence evidence)

@@ -1,0 +1,97 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Network;
+
+/// <summary>The priority with which queued frames are sent on a connection.</summary>
+internal enum Urgency
+{
+    /// <summary>Votes, proposals and everything else that a view waits for.</summary>
+    Protocol,
+
+    /// <summary>Batches of a proposal that a peer has asked for.</summary>
+    Repair,
+
+    /// <summary>Blocks and snapshots for a peer that is behind.</summary>
+    CatchUp,
+
+    /// <summary>Batches of a lane, and repeats.</summary>
+    Lane,
+}
+
+/// <summary>The low-priority frames that wait for one connection, which takes them in slices. Not thread-safe.</summary>
+/// <remarks><paramref name="maxBytes"/> applies to each urgency separately.</remarks>
+internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
+{
+    // Indexed by urgency.
+    private readonly Queue<Waiting>[] _queues = [new(), new(), new(), new()];
+    private readonly long[] _bytes = new long[4];
+    private Waiting? _current;
+    private int _taken;
+
+    /// <summary>The size of the frame from which the next slice comes; null if none waits.</summary>
+    public int? NextSize => (_current ??= Next())?.Frame.Shared.Length;
+
+    /// <summary>False if the queue is full. <paramref name="among"/> is given if the peer is an observer.</summary>
+    public bool TryAdd(OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among)
+    {
+        ref var bytes = ref _bytes[(int)urgency];
+        if (bytes > 0 && bytes + frame.Shared.Length > maxBytes / (among?.Parts ?? 1))
+            return false;
+        bytes += frame.Shared.Length;
+        _queues[(int)urgency].Enqueue(new Waiting(frame, urgency, mayCut, time.GetTimestamp()));
+        return true;
+    }
+
+    /// <summary>Takes up to <paramref name="room"/> bytes of the frame of <see cref="NextSize"/>, or all if it may not be cut.</summary>
+    public Slice Take(int room)
+    {
+        var (frame, urgency, mayCut, _) = _current!;
+        var left = frame.Shared.Length - _taken;
+        var slice = new Slice(frame, urgency, _taken, mayCut ? Math.Min(room, left) : left);
+        _bytes[(int)urgency] -= slice.Length;
+        (_current, _taken) = slice.IsLast ? (null, 0) : (_current, _taken + slice.Length);
+        return slice;
+    }
+
+    /// <summary>These frames together with those that the connection itself has buffered since a timestamp.</summary>
+    public SendBacklog BacklogWith(long buffered, long bufferedSince, bool hasUrgent)
+    {
+        var oldest = Math.Min(buffered > 0 ? bufferedSince : long.MaxValue, _current?.QueuedAt ?? long.MaxValue);
+        foreach (var queue in _queues)
+            oldest = queue.TryPeek(out var first) ? Math.Min(oldest, first.QueuedAt) : oldest;
+        return oldest == long.MaxValue ? default : new(buffered + _bytes.Sum(), time.GetElapsedTime(oldest), hasUrgent);
+    }
+
+    private Waiting? Next()
+    {
+        foreach (var queue in _queues)
+        {
+            while (queue.TryDequeue(out var next))
+            {
+                if (next.Frame.IsObsolete?.Invoke() != true)
+                    return next;
+                _bytes[(int)next.Urgency] -= next.Frame.Shared.Length;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A whole frame or a fragment. Its message consists of prefix, body and suffix.</summary>
+    internal readonly record struct Slice(OutboundFrame Frame, Urgency Urgency, int Offset, int Length)
+    {
+        public bool IsWhole => Length == Frame.Shared.Length;
+
+        public bool IsLast => Offset + Length == Frame.Shared.Length;
+
+        public string Manifest => IsWhole ? Frame.Manifest : Manifests.Fragment;
+
+        public byte[] Prefix => IsWhole ? [] : Fragments.PrefixOf(Frame.Manifest, isFirst: Offset == 0, IsLast);
+
+        public ReadOnlySpan<byte> Body => Frame.Shared.AsSpan(Offset, Length);
+
+        public byte[] Suffix => IsLast ? Frame.Suffix : [];
+    }
+
+    private sealed record Waiting(OutboundFrame Frame, Urgency Urgency, bool MayCut, long QueuedAt);
+}
