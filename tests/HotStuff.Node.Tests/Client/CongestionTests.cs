@@ -1,6 +1,5 @@
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;

@@ -1,6 +1,4 @@
-using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation.Tests;
 

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
-using HotStuff.Network;
 using HotStuff.Sync;
 
 namespace HotStuff.Cluster;

@@ -26,7 +26,9 @@ internal sealed class QueuedResponses
         && latest.Any(earlier => now - earlier.At <= backlog.Age && earlier.Request == key);
 
     // A record compares the runs of pages by reference, and would keep their memory.
-    private static SyncRequest KeyOf(SyncRequest request) => request is SyncRequest.Pages pages
-        ? new SyncRequest.Pages(Digest.Of([.. pages.Snapshot.ToArray(), .. pages.Runs.Span]), Runs: default)
-        : request with { Id = 0 };
+    private static SyncRequest KeyOf(SyncRequest request) => request switch
+    {
+        SyncRequest.Pages pages => new SyncRequest.Pages(Digest.Of([.. pages.Snapshot.ToArray(), .. pages.Runs.Span]), Runs: default),
+        _ => request with { Id = 0 },
+    };
 }

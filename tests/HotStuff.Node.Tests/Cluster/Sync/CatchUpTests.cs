@@ -100,10 +100,14 @@ public sealed class CatchUpTests : ActorTests
     public void Silent_peers_are_avoided_and_their_requests_go_to_others()
     {
         Start();
-        for (var round = 0; round < 40 && Requests<RangeRequest>() is { Count: > 0 } asked; round++)
+        for (var round = 0; round < 40 && _peers[3].HasMessages; round++)
         {
-            foreach (var (peer, request) in asked.Where(one => one.Peer == 3))
-                Answer(peer, request, [.. Chain.Skip((int)request.First.Number - 1).Take(request.Count)]);
+            while (_peers[3].HasMessages)
+            {
+                var request = Sent<RangeRequest>(_peers[3]);
+                Answer(3, request, [.. Chain.Skip((int)request.First.Number - 1).Take(request.Count)]);
+            }
+
             Clock.Advance(Timeout);
         }
 
