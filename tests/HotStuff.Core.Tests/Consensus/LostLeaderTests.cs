@@ -48,7 +48,7 @@ public sealed class LostLeaderTests
     public void When_a_replica_disconnects_the_next_leader_gets_the_commands_that_it_has_not_been_sent()
     {
         var replica = _inputs.Started(3);
-        replica.Advance(new ReplicaEvent.CommandsArrived(Commands().Segments, PassedOn: true) { ForwardedBy = new ReplicaId(0) });
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new(0) });
         var passed = Assert.Single(Lose(replica, 0).OfType<Effect.PassOn>());
         Assert.Equal((1, 1), (passed.To.Index, passed.Segments.Length));
         Assert.Empty(Lose(replica, 1).OfType<Effect.PassOn>());
