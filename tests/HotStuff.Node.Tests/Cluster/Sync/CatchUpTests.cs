@@ -100,14 +100,10 @@ public sealed class CatchUpTests : ActorTests
     public void Silent_peers_are_avoided_and_their_requests_go_to_others()
     {
         Start();
-        for (var round = 0; round < 40 && _peers[3].HasMessages; round++)
+        for (var round = 0; round < 40 && Requests<RangeRequest>() is { Count: > 0 } asked; round++)
         {
-            while (_peers[3].HasMessages)
-            {
-                var request = Sent<RangeRequest>(_peers[3]);
-                Answer(3, request, [.. Chain.Skip((int)request.First.Number - 1).Take(request.Count)]);
-            }
-
+            foreach (var (peer, request) in asked.Where(one => one.Peer == 3))
+                Answer(peer, request, [.. Chain.Skip((int)request.First.Number - 1).Take(request.Count)]);
             Clock.Advance(Timeout);
         }
 
@@ -347,7 +343,7 @@ public sealed class CatchUpTests : ActorTests
         where T : PeerMessage
     {
         Assert.True(new WireDecoder(Validators.Genesis.Committee, TestValidators.Limits).TryDecode(peer.ExpectMsg<OutboundFrame>().Received(), out var message, out _));
-        return Assert.IsType<T>(message);
+        return Assert.IsAssignableFrom<T>(message);
     }
 
     /// <summary>The requests of one type that the peers have received.</summary>
@@ -357,11 +353,11 @@ public sealed class CatchUpTests : ActorTests
         var requests = new List<(int, T)>();
         for (var peer = 1; peer < 4; peer++)
         {
-            // A request for this piece only makes the peer keep the snapshot.
+            // A request for this piece is a probe, or only makes the peer keep the snapshot.
             while (_peers[peer].HasMessages)
             {
-                if (Sent<T>(_peers[peer]) is var request and not SnapshotRequest { Piece: int.MaxValue })
-                    requests.Add((peer, request));
+                if (Sent<PeerMessage>(_peers[peer]) is var request and not SnapshotRequest { Piece: int.MaxValue })
+                    requests.Add((peer, Assert.IsType<T>(request)));
             }
         }
 
