@@ -311,7 +311,7 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     }
 
     /// <summary>Submits commands without an allocation for each. They execute in any order.</summary>
-    /// <remarks>It completes when all are in flight, and waits for capacity below <see cref="ClientOptions.MaxOutstanding"/>.</remarks>
+    /// <remarks>It completes when all are in flight, and waits for <see cref="ClientOptions.MaxOutstanding">capacity</see>.</remarks>
     /// <param name="commands">Must not change before the task completes.</param>
     /// <param name="sink">Receives exactly one outcome per command, unless the call fails before accepting any.</param>
     /// <param name="tag">Returned with each outcome.</param>

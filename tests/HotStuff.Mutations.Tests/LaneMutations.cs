@@ -26,6 +26,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             [
                 .. RestartedWaitBlocksQueue,
                 new(Router, "long.MaxValue, since", "long.MaxValue, context.Now"),
+                new("src/HotStuff.Consensus/Dissemination/LaneSender.cs", "if (lanes.Find(next.Segment).Any())", "if (next.Serial < 0)"),
                 new("src/HotStuff.Consensus/Commands/CommandPool.cs", "!arrived.PassedOn && !mempool.IsOwn(segment.Key)", "!arrived.PassedOn"),
                 new(
                     Disseminator,

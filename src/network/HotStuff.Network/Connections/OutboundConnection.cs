@@ -11,7 +11,7 @@ namespace HotStuff.Network;
 /// </summary>
 internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate, Address peer) : FilteredConnection(below, peer)
 {
-    private readonly DotNettySender? _dotNetty = gate.SenderOf(below);
+    private readonly DotNettySender? _dotNetty = DotNettySocket.ChannelOf(below) is { } channel ? gate.SenderOf(channel) : null;
     private ReplicaId? _replica;
     private bool _hasHandshake;
 

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote;
 using Akka.Remote.Transport;
+using DotNetty.Transport.Channels;
 using Google.Protobuf;
 using HotStuff.Consensus;
 using AkkaTransport = Akka.Remote.Transport.Transport;
@@ -70,10 +71,7 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
 
     public long MaxQueuedBytes { get; } = system.Settings.Config.GetByteSize("hotstuff.max-queued-bytes") ?? long.MaxValue;
 
-    /// <summary>The sending side of a connection of DotNetty; null for another transport.</summary>
-    public DotNettySender? SenderOf(AssociationHandle connection) => DotNettySocket.ChannelOf(connection) is { } channel
-        ? new(channel, MaxQueuedBytes, TransportCounters.Of(System), _catchUp, Time)
-        : null;
+    public DotNettySender SenderOf(IChannel channel) => new(channel, MaxQueuedBytes, TransportCounters.Of(System), _catchUp, Time);
 
     public ByteString Handshake { get; private set; } = ByteString.Empty;
 

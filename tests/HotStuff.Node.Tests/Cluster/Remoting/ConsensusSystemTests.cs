@@ -182,7 +182,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
         await Eventually.Holds(() =>
         {
             a.Send(b, Samples.Frames[1]);
-            return lines.Count >= 2;
+            return lines.Any(IsReason);
         });
         for (var i = 0; i < 20; i++)
         {
@@ -192,9 +192,12 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
 
         b = Start(1);
         await Exchange(a, b);
-        await Eventually.Holds(() => lines.Count >= 3);
+        await Eventually.Holds(() => lines.Count(line => !IsReason(line)) >= 3);
         var peer = $"peer 127.0.0.1:{b.Address.Port}";
-        Assert.Equal([$"{peer} connected", $"{peer} disconnected", $"{peer} connected"], lines);
+        Assert.Equal([$"{peer} connected", $"{peer} disconnected", $"{peer} connected"], lines.Where(line => !IsReason(line)));
+        Assert.Distinct(lines.Where(IsReason));
+
+        static bool IsReason(string line) => line.Contains(" not reachable: ", StringComparison.Ordinal);
     }
 
     [Theory]

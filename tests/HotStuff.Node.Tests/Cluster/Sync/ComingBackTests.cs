@@ -137,8 +137,8 @@ public sealed class ComingBackTests : ClusterScenarios
     /// <summary>The forged replacement of a message; null if the lie does not apply to it.</summary>
     private static OutboundFrame? Forged(Lie lie, PeerMessage message) => (lie, message) switch
     {
-        // Request 1 only reminds the peers to keep their snapshot, and the replica ignores its responses.
-        (_, SnapshotResponse { Request: 1 }) => null,
+        // Request 1 only reminds the peers to keep their snapshot, and the replica ignores its responses, like those to probes.
+        (_, SnapshotResponse { Request: 1 or >= 1L << 48 }) => null,
         (Lie.Chunk, SnapshotResponse { Total: 0, Piece.IsEmpty: false } piece) => WireEncoder.Encode(piece with { Piece = Turned(piece.Piece) }),
         (Lie.Manifest, SnapshotResponse { Total: > 0 } piece) => WireEncoder.Encode(piece with { Piece = Turned(piece.Piece) }),
         (Lie.EndlessManifest, SnapshotResponse piece) when piece.Total > 0 || piece.Piece.IsEmpty => WireEncoder.Encode(piece with { Piece = new byte[1024], Total = int.MaxValue }),
