@@ -72,7 +72,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         }
 
         if (repeated > 0)
-            _nextRepeat[peer] = context.Now + context.WaitFor(1, context.LinkTime(repeated * RepeatsShare));
+            _nextRepeat[peer] = context.Now + context.WaitFor(1, context.MaxLinkTime(repeated * RepeatsShare));
         return needed.ToImmutable();
     }
 
@@ -113,8 +113,9 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
             return true;
         var waited = context.Now - since;
         var backlog = lane.Bytes + (lane == sender.Lane ? sender.QueuedBytes : 0);
-        var ofBatch = context.MaxLinkTime(waiting.Segment.Encoded.Length);
-        return waited < context.WaitFor(StallTimeouts, StallTimeouts * (context.LinkTime(backlog) + ofBatch))
+        // A proxy can hide full links, so a batch that is too large for a proposal always gets the time of a narrow one.
+        var onLink = context.MayDelayView(waiting.Segment.Encoded.Length) ? context.MaxLinkTime(backlog) : context.LinkTime(backlog);
+        return waited < context.WaitFor(StallTimeouts, StallTimeouts * onLink)
             || (number > lane.Committed.Number && context.Now - lane.Committed.At < StallTimeouts * context.Timeout
                 && waited < LaneContext.MaxWaitTimeouts * context.Timeout);
     }

@@ -54,6 +54,8 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>Whether this replica's lane has recently had to wait for the links to a quorum.</summary>
     public bool AreLinksFull => Now < _fullUntil;
 
+    private double ConfiguredSpeed => Math.Max(spreadAbove, 1024) / ThresholdTime.TotalSeconds;
+
     public PeerLanes LinkTo(ReplicaId peer) => Links.GetValueOrDefault(peer);
 
     public bool Reads(ReplicaId peer) => LinkTo(peer) == PeerLanes.Reads && Committee.Contains(peer);
@@ -70,21 +72,20 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>Whether a payload should be disseminated instead of being sent to all peers by a leader.</summary>
     public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove || MayDelayView(payload);
 
-    /// <summary>Whether a view might time out if its leader sent more than this payload to all peers.</summary>
-    public bool MayDelayView(long payload) => MaxLinkTime(payload) > MaxBroadcast;
+    /// <summary>How long the send queues take for a payload. A low threshold must not slow down the lane, so it plays no part.</summary>
+    public TimeSpan SendTime(long payload) => TimeAt(Speed.At(Now), payload);
 
-    /// <summary>The time in which a link of the proven speed sends a payload to all peers.</summary>
-    public TimeSpan MaxLinkTime(long payload) => TimeSpan.FromSeconds(payload * (Committee.Size - 1) / Speed.At(Now));
+    /// <summary>Whether a view might time out if its leader sent more than this payload to all peers.</summary>
+    public bool MayDelayView(long payload) => SendTime(payload) > MaxBroadcast;
+
+    /// <summary>The time in which a link sends a payload to all peers, at the lower of the proven and the configured speed.</summary>
+    public TimeSpan MaxLinkTime(long payload) => TimeAt(Math.Min(Speed.At(Now), ConfiguredSpeed), payload);
 
     /// <summary>
     /// The time to allow for sending a payload to all peers. Faulty replicas can use it up, so it follows the configured speed unless this
     /// replica's own links are full.
     /// </summary>
-    public TimeSpan LinkTime(long payload)
-    {
-        var configured = ThresholdTime * ((double)payload * (Committee.Size - 1) / Math.Max(spreadAbove, 1024));
-        return AreLinksFull && MaxLinkTime(payload) is var proven && proven > configured ? proven : configured;
-    }
+    public TimeSpan LinkTime(long payload) => AreLinksFull ? MaxLinkTime(payload) : TimeAt(ConfiguredSpeed, payload);
 
     public void NoteFull() => _fullUntil = Now + StaysFull;
 
@@ -96,4 +97,6 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     public void Add(Effect effect) => _effects.Add(effect);
 
     public ImmutableArray<Effect> Drain() => _effects.Count == 0 ? [] : _effects.DrainToImmutable();
+
+    private TimeSpan TimeAt(double bytesPerSecond, long payload) => TimeSpan.FromSeconds(payload * (Committee.Size - 1) / bytesPerSecond);
 }

@@ -39,7 +39,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     public bool IsSending => _unsent > 0;
 
     // The replica takes a step at least four times per timeout, so the links do not run dry.
-    private bool HasFilledLinks => context.Queues.Read is not null && context.MaxLinkTime(_unsent) > context.Timeout / 2;
+    private bool HasFilledLinks => context.Queues.Read is not null && context.SendTime(_unsent) > context.Timeout / 2;
 
     public void TakeOver(LaneSender earlier) => _readers.UnionWith(earlier._readers.Where(context.Committee.Contains));
 

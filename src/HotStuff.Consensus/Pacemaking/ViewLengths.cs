@@ -32,10 +32,6 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     /// <summary>The lower quartile, which leaves out views whose leaders waited for commands; null without enough samples.</summary>
     public TimeSpan? Short { get; private set; }
 
-    private TimeSpan Typical => AreLinksFull && _median < ViewOnFullLinks ? ViewOnFullLinks : _median;
-
-    private double Factor => Math.Max(1, viewsInTimeout * Typical / settings.BaseTimeout);
-
     /// <summary>Observes an effect, and returns it with a stretched duration if it starts a timer.</summary>
     public Effect Follow(Effect effect, TimeSpan now)
     {
@@ -63,12 +59,19 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
 
         // The Delta and fetch timers wait for a message in flight, so they last at least one typical view, which is about one round trip.
         var min = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
-        var after = Stretch(start.After) > min ? Stretch(start.After) : min;
+        var after = Max(Stretch(start.After), min);
         return after == start.After ? start : start with { After = after };
     }
 
-    private TimeSpan Stretch(TimeSpan duration) =>
-        duration * Factor < settings.MaxTimeout ? duration * Factor : duration > settings.MaxTimeout ? duration : settings.MaxTimeout;
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private TimeSpan Stretch(TimeSpan duration)
+    {
+        var timeouts = duration / settings.BaseTimeout;
+        // Full links set only a floor, because the timeout after a start or a back-off may be long enough already.
+        var stretched = viewsInTimeout * Max(timeouts * _median, AreLinksFull ? Math.Min(timeouts, 1) * ViewOnFullLinks : TimeSpan.Zero);
+        return Max(duration, stretched < settings.MaxTimeout ? stretched : settings.MaxTimeout);
+    }
 
     private void Add(TimeSpan length)
     {

@@ -108,6 +108,19 @@ public class NarrowLinkTests
     }
 
     [Fact]
+    public void Behind_a_proxy_that_takes_everything_large_batches_are_repeated_late_and_slowly()
+    {
+        for (var client = 1; client <= 8; client++)
+            _replica.Submit(Large(client));
+
+        _replica.Tick(48);
+        Assert.Empty(_replica.ForwardsTo(3));
+
+        _replica.Tick(112);
+        Assert.InRange(_replica.ForwardsTo(3).Sum(sent => sent.Segments.Length), 1, 4);
+    }
+
+    [Fact]
     public void A_queued_batch_is_not_sent_if_another_lane_has_brought_it()
     {
         _blocked = [0, 1, 3];
@@ -123,15 +136,16 @@ public class NarrowLinkTests
     }
 
     [Theory]
-    [InlineData(new[] { 0 }, 250)]
-    [InlineData(new[] { 0, 1 }, 1_600)]
-    public void Views_get_more_time_while_the_links_to_a_quorum_are_full(int[] blocked, int milliseconds)
+    [InlineData(new[] { 0 }, 250, 250)]
+    [InlineData(new[] { 0, 1 }, 250, 1_600)]
+    [InlineData(new[] { 0, 1 }, 2_000, 2_000)]
+    public void Views_get_more_time_while_the_links_to_a_quorum_are_full(int[] blocked, int timeout, int milliseconds)
     {
         _blocked = blocked;
         _replica.Submit(Large(client: 1));
         _replica.Tick(2);
 
-        var timer = (Effect.StartTimer)_replica.Emit(new Effect.StartTimer(ViewTimer, TimeSpan.FromMilliseconds(250))).Single();
+        var timer = (Effect.StartTimer)_replica.Emit(new Effect.StartTimer(ViewTimer, TimeSpan.FromMilliseconds(timeout))).Single();
 
         Assert.Equal(milliseconds, timer.After.TotalMilliseconds);
     }
