@@ -71,7 +71,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             "src/HotStuff.Consensus/Voting/BlockAdmission.cs",
             "|| salvage.BypassesStatuses(block)) && block.View",
             ") && block.View",
-            ["worlds fast"],
+            ["worlds of salvages fast"],
             ["EventualCommit"]) { FirstSeed = 20 },
         new(
             "a time that another honest replica voted for is rejected",

@@ -94,7 +94,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         Fill(download, failedBy: Now - peers.Timeout);
         if (!_inFlight.Exists(request => request.IsTimely))
             Fill(download, failedBy: Now);
-        return _inFlight.Exists(request => request.IsTimely || request.IsProbe || download.WaitsForSlowPeers);
+        return _inFlight.Exists(request => request.IsTimely || (request.IsProbe && download.WaitsForProbes) || download.WaitsForSlowPeers);
     }
 
     /// <summary>Sends a request to all peers, and ignores the responses.</summary>

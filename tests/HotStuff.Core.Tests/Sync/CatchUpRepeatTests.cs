@@ -33,6 +33,19 @@ public sealed class CatchUpRepeatTests
     }
 
     [Fact]
+    public void A_peer_that_is_known_to_be_silent_does_not_delay_the_choice_of_a_snapshot()
+    {
+        var run = new CatchUpRun();
+        foreach (var peer in run.Peers)
+        {
+            peer.Snapshots = [CatchUpRun.SnapshotAt(3, chunks: 1)];
+            peer.Delay = () => run.Requests[^1].Peer == run.Requests[0].Peer ? TimeSpan.FromDays(1) : CatchUpRun.RoundTrip;
+        }
+
+        Assert.InRange(run.Fetch(head: 5), CatchUpRun.Timeout, 1.9 * CatchUpRun.Timeout);
+    }
+
+    [Fact]
     public void After_all_messages_were_lost_for_a_minute_a_fetch_resumes_within_a_timeout()
     {
         var run = new CatchUpRun();

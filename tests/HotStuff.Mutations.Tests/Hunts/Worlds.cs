@@ -35,6 +35,7 @@ internal static class Worlds
                 FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
             ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
             ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
+            ["worlds of salvages fast"] = FastWith(fault => fault is Fault.Salvage),
             // The model has no steps for a salvage or a restored disk.
             ["worlds of epochs"] = With(
                 new WorldSpec { Faults = [.. OfVoting.Except(["salvage", "restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),

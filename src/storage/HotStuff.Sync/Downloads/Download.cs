@@ -9,6 +9,9 @@ internal abstract class Download : IDisposable
     /// </summary>
     public virtual bool WaitsForSlowPeers => true;
 
+    /// <summary>Whether it is worth waiting to learn that a peer with an unanswered request can be asked again.</summary>
+    public virtual bool WaitsForProbes => true;
+
     /// <summary>Maximum number of requests in flight that are not overdue; null for the configured limit.</summary>
     public virtual int? Window => null;
 

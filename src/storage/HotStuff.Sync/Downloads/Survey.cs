@@ -7,6 +7,9 @@ internal sealed class Survey(Offers offers, Height above) : Download
 
     public override bool WaitsForSlowPeers => false;
 
+    // While a silent peer is probed, the others may prune the checkpoints that they have offered.
+    public override bool WaitsForProbes => Offers.Count == 0;
+
     public override int? Window => int.MaxValue;
 
     /// <summary>Whether the snapshot is for the executor rather than the protocol.</summary>
