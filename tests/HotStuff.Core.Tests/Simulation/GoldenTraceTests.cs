@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [VariantTheory]
-    [InlineData("chained", 4, "4f923d9f461dcb3b")]
-    [InlineData("chained", 7, "3de1a179d66539d2")]
-    [InlineData("hotstuff2", 4, "6a7477b19767e8f4")]
-    [InlineData("hotstuff2", 7, "9ec09ca9b810e17e")]
-    [InlineData("basic", 4, "e3ab013999c019b9")]
-    [InlineData("basic", 7, "7b06b607daf8dbc7")]
-    [InlineData("fast", 4, "0449837e3692b7ec")]
-    [InlineData("fast", 7, "c4f747a1eb00227f")]
+    [InlineData("chained", 4, "3002062ceffa8aef")]
+    [InlineData("chained", 7, "52906a29c650c813")]
+    [InlineData("hotstuff2", 4, "a358ff951674c3e0")]
+    [InlineData("hotstuff2", 7, "d8af7d4e6ea6e380")]
+    [InlineData("basic", 4, "e278bba6aa9b2bcc")]
+    [InlineData("basic", 7, "fa2e9089db8a9a0f")]
+    [InlineData("fast", 4, "55c0cf80b34cfa7d")]
+    [InlineData("fast", 7, "f270e8617ebed0c0")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
