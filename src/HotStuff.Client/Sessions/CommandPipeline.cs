@@ -296,6 +296,7 @@ internal sealed class CommandPipeline : IDisposable
                 return;
             TakeHeight(link);
             _limits.Update(_links.Current);
+            _sender.ResetBackoff();
             _sender.SendDue();
             _sender.ResendTo(link);
         }

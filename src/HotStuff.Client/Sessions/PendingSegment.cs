@@ -40,6 +40,8 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>How many times the batch has timed out.</summary>
     public int Timeouts { get; set; }
 
+    public bool WasBackoffReset { get; set; }
+
     /// <summary>How many times a gateway has rejected the batch.</summary>
     public int Postponements { get; set; }
 

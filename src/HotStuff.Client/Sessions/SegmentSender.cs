@@ -109,6 +109,16 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
             SendToGateway(segment);
     }
 
+    /// <summary>
+    /// Call it after a reconnect, because the timeouts may have come from a dead connection and not from congestion. It works once for each
+    /// batch, so a replica that keeps reconnecting cannot prevent the backoff.
+    /// </summary>
+    public void ResetBackoff()
+    {
+        foreach (var segment in Unanswered.Where(segment => segment is { Timeouts: > 1, WasBackoffReset: false }))
+            (segment.Timeouts, segment.WasBackoffReset) = (0, true);
+    }
+
     /// <summary>Schedules a batch for another gateway if its current gateway has rejected it. Only the first rejection counts.</summary>
     public bool TryPostpone(PendingSegment segment, ReplicaLink from, TimeSpan retryAfter)
     {

@@ -86,6 +86,27 @@ public sealed class CongestionTests
         Assert.Equal((ClientFailure.TimedOut, false), (failure.Reason, failure.MayHaveRun));
     }
 
+    [Fact]
+    public async Task After_a_reconnect_a_batch_is_retried_without_its_earlier_backoff()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster);
+        _ = client.SubmitAsync(new byte[1]).AsTask();
+        for (var tick = 0; tick < 80; tick++)
+            _time.Advance(Second / 10);
+        Assert.Equal(3, client.Statistics.Resends);
+
+        // The next retry would be due after 15 s. Moving the batch to another gateway may count as one more.
+        cluster[0].CloseConnections();
+        var steps = 0;
+        await Eventually.Holds(() =>
+        {
+            _time.Advance(steps++ < 650 ? Second / 100 : TimeSpan.Zero);
+            return client.Statistics.Resends >= 5;
+        });
+    }
+
     [Theory]
     [InlineData(160_000)]
     [InlineData(3_000_000)]
