@@ -39,7 +39,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             "any lane delays a batch",
             [.. RestartedWaitBlocksQueue, new(Router, "waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin", "origin < 0")],
             ["worlds of improvisers"],
-            ["EventualCommit"]) { FirstSeed = 3773 },
+            ["EventualCommit"]) { FirstSeed = 4851 },
         new(
             "missing parts of a compact block are not requested",
             Assembler,

@@ -72,7 +72,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             "|| salvage.BypassesStatuses(block)) && block.View",
             ") && block.View",
             ["worlds of salvages fast"],
-            ["EventualCommit"]) { FirstSeed = 20 },
+            ["EventualCommit"]) { FirstSeed = 266 },
         new(
             "a time that another honest replica voted for is rejected",
             "src/HotStuff.Consensus/Pacemaking/BlockClock.cs",

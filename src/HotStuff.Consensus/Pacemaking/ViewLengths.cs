@@ -26,8 +26,8 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     /// <summary>The stretched base timeout, or the last view's if that was longer.</summary>
     public TimeSpan Timeout => Stretch(_last > settings.BaseTimeout ? _last : settings.BaseTimeout);
 
-    /// <summary>The stretched base timeout, without back-off or the allowance after a start.</summary>
-    public TimeSpan BaseTimeout => Stretch(settings.BaseTimeout);
+    /// <summary>The stretched base timeout, without back-off or the allowances for a start and for full links.</summary>
+    public TimeSpan BaseTimeout => Stretch(settings.BaseTimeout, minView: TimeSpan.Zero);
 
     /// <summary>The lower quartile, which leaves out views whose leaders waited for commands; null without enough samples.</summary>
     public TimeSpan? Short { get; private set; }
@@ -65,11 +65,13 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    private TimeSpan Stretch(TimeSpan duration)
+    private TimeSpan Stretch(TimeSpan duration) => Stretch(duration, AreLinksFull ? ViewOnFullLinks : TimeSpan.Zero);
+
+    private TimeSpan Stretch(TimeSpan duration, TimeSpan minView)
     {
         var timeouts = duration / settings.BaseTimeout;
         // Full links set only a floor, because the timeout after a start or a back-off may be long enough already.
-        var stretched = viewsInTimeout * Max(timeouts * _median, AreLinksFull ? Math.Min(timeouts, 1) * ViewOnFullLinks : TimeSpan.Zero);
+        var stretched = viewsInTimeout * Max(timeouts * _median, Math.Min(timeouts, 1) * minView);
         return Max(duration, stretched < settings.MaxTimeout ? stretched : settings.MaxTimeout);
     }
 

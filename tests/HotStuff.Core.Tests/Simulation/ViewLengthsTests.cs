@@ -36,6 +36,10 @@ public class ViewLengthsTests
     }
 
     [Fact]
+    public void Full_links_do_not_raise_the_timeout_by_which_slow_leaders_are_judged() =>
+        Assert.Equal(Settings.BaseTimeout, new ViewLengths(Settings, 4) { AreLinksFull = true }.BaseTimeout);
+
+    [Fact]
     public void Slow_leaders_in_a_third_of_the_views_do_not_lengthen_the_timeout()
     {
         var lengths = new ViewLengths(Settings, 4);
