@@ -288,23 +288,27 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void Pending_commands_are_forwarded_again_after_a_disconnect_also_one_during_a_pause()
+    public void A_peers_commands_go_to_the_leader_when_it_disconnects_also_during_a_pause()
     {
         var actor = Start(2, Store());
         var (leader, other) = (Peer(1), Peer(0));
-        actor.Tell(Changed(leader, other));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
-        Frames();
+        ConnectAndForward(TestValidators.Segment(7, 1, new byte[1]));
         actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         var passed = Assert.Single(Frames());
 
-        actor.Tell(Changed(leader, other));
-        Frames();
+        ConnectAndForward(TestValidators.Segment(8, 1, new byte[1]));
         actor.Tell(new OperatorRequest.Pause());
         actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         Assert.Empty(Frames());
         actor.Tell(new OperatorRequest.Resume());
         Assert.Equal([passed], Frames());
+
+        void ConnectAndForward(CommandSegment batch)
+        {
+            actor.Tell(Changed(leader, other));
+            actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], PassedOn: true) { ForwardedBy = other.Address.Replica }));
+            Frames();
+        }
     }
 
     [Fact]
