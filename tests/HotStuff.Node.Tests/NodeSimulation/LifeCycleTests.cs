@@ -120,7 +120,9 @@ public sealed class LifeCycleTests
                 offer ??= (message.From, world.Agenda.Now);
             hasAsked |= message.Manifest == Manifests.Inquiry && message.To == offer?.Peer
                 && world.Agenda.Now - offer.Value.At < 10 * world.Plan.Latency;
-            return !hearsPeers || message.Manifest is not (Manifests.BlockRequest or Manifests.BlockResponse);
+            // After lost requests, a fetch resumes with a probe, which is a request for a snapshot.
+            return !hearsPeers || message.Manifest
+                is not (Manifests.BlockRequest or Manifests.BlockResponse or Manifests.SnapshotRequest or Manifests.SnapshotResponse);
         }
     }
 }

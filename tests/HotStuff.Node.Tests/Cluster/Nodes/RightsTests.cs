@@ -203,6 +203,10 @@ public sealed class RightsTests : IDisposable
 
         await ChangeQuotaAsync(ProtocolLimits.MinHistoryQuota + 1);
         await using var colleague = await ConnectAsync(Grant(nodes, "colleague", ""));
+        // A gateway that has not executed the grant yet would order the command on its denial budget.
+        var granted = (await colleague.QueryAsync(KeyValueCommand.Get("c"u8)).Soon()).Height;
+        foreach (var node in nodes.Nodes.Values)
+            await Eventually.Holds(async () => (await node.ReportAsync(false, default)).Status.Executed >= granted);
         await AssertDeniedAsync(colleague.SubmitAsync(put).Soon(), UsedUp, mayRun: true);
         await colleague.QueryAsync(KeyValueCommand.Get("a"u8)).Soon();
         await using var other = await ConnectAsync(Grant(nodes, "other", "", by: _next));
