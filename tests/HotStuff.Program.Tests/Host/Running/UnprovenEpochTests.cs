@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using HotStuff.ClientProtocol;
 using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
@@ -90,6 +91,11 @@ public sealed class UnprovenEpochTests
         var requests = client.GetStream().CopyToAsync(replica.GetStream());
         var welcome = new byte[4096];
         await client.GetStream().WriteAsync(welcome.AsMemory(0, await replica.GetStream().ReadAsync(welcome)));
+
+        // Without heartbeats, the client would rightly take the link for dead.
+        var sender = new FrameSender(welcome.Length);
+        _ = sender.RunAsync(client.GetStream(), CancellationToken.None);
+        await using var heartbeats = new Timer(_ => sender.TrySend(FrameType.Heartbeat, new Heartbeat()), null, TimeSpan.Zero, Frame.HeartbeatInterval);
         await requests;
     }
 }
