@@ -224,7 +224,7 @@ public sealed class TestCluster : IAsyncDisposable
         await WaitAsync(async () =>
         {
             // The tick comes second, so that f+1 replicas have executed the block in which the version began.
-            var hasBegun = Running.Any(one => one.Service.Typed?.HasBegun(version) == true);
+            var hasBegun = Running.Any(one => one.Service.Typed?.Due.HasBegun(version) == true);
             await new TypedClient(Ticker).TickAsync();
             return hasBegun ? null : $"version {version} is still building its indexes or migrating rows";
         });

@@ -255,7 +255,7 @@ public sealed class TypedClient
     {
         try
         {
-            return Envelope.Call(request, TypedJson.Latest, isFormat2: _client is IKnownEpochs { TypedFormat: >= 2 });
+            return Envelope.Call(request, TypedJson.Latest, _client is IKnownEpochs { TypedFormat: >= 2 } ? JsonText.Utf8 : JsonText.Escaped);
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
         {

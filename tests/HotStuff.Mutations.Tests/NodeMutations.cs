@@ -7,7 +7,6 @@ namespace HotStuff.Mutations.Tests;
 public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     private const string Journal = "src/HotStuff.Typed/Changes/Journal.cs";
-    private const string Running = "src/HotStuff.Typed/Machine/TypedStateMachine.Running.cs";
 
     private static readonly Change OneApprovalInvites =
         new("src/HotStuff.Cluster/Members/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
@@ -144,30 +143,30 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["ChangesInOrder"]),
         new(
             "subscribers do not learn of a new version",
-            Running,
-            "if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))",
-            "if (_clock.Version < 0)",
+            "src/HotStuff.Typed/Versions/VersionStarter.cs",
+            "if (!state.Format.IsVersionStartAChange)",
+            "if (version > 0)",
             ["nodes: upgrade"],
             ["ChangesInOrder"]),
         new(
             "responses to garbage are stored",
-            Running,
+            "src/HotStuff.Typed/Responses/StoredResponses.cs",
             "is AnswerKind.NotUnderstood or AnswerKind.Denied",
             "is AnswerKind.Denied",
             ["nodes: clients"],
             ["Bounded"]),
         new(
             "a client may run the command of a timer",
-            Running,
-            "RulesVersion >= handler.TimerOnlySince",
-            "RulesVersion < 0",
+            "src/HotStuff.Typed/Machine/HandlerRunner.cs",
+            "state.Version >= handler.TimerOnlySince",
+            "state.Version < 0",
             ["nodes: none"],
             ["TimerFiresOnce"]) { FirstSeed = 27 },
         new(
             "a timer cannot be due at the end of time",
-            "src/HotStuff.Typed/TypedStateMachine.cs",
-            "AddTimer(at < latest ? at : latest, command)",
-            "AddTimer(at, command)",
+            "src/HotStuff.Typed/Machine/TimerQueue.cs",
+            "Add(at < latest ? at : latest, command)",
+            "Add(at, command)",
             ["nodes: none"],
             ["Linearizable"]) { FirstSeed = 40 },
     ];

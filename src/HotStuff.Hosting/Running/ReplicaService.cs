@@ -77,7 +77,7 @@ internal sealed class ReplicaService(
             var log = new ReplicaLog(loggers, _identity.Replica.ToString(), settings.LogLevel, filters);
             var machine = stateMachine();
             if ((Typed = machine as TypedStateMachine) is { } typed)
-                (typed.Failed, typed.Writes.Warn) = (new TypedFailures(_log).Add, _log.StoredWithLoss);
+                (typed.Failures.Listener, typed.State.Writes.Warn) = (new TypedFailures(_log).Add, _log.StoredWithLoss);
             if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)
                 throw new SettingsException(
                     "a TypedStateMachine needs block time, which this chain does not have: create a new chain with hotstuff keygen");

@@ -26,7 +26,7 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
     private ReplicaNode? Validator => service.Replica?.Node is { } node && node.Configuration.Committee.Contains(node.Self) ? node : null;
 
     private bool IsDue(DateTimeOffset now) =>
-        Validator is { } node && service.Typed is { } machine && machine.NeedsTick(now, node.Configuration.StateMachineVersion);
+        Validator is { } node && service.Typed is { } machine && machine.Due.NeedsTick(now, node.Configuration.StateMachineVersion);
 
     private async Task<bool> HasAbandonedCommandsAsync() =>
         Validator is not null && service.Typed is not null && await service.ReportAsync() is { Protocol.HasAbandonedCommands: true };

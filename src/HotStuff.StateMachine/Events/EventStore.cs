@@ -44,9 +44,6 @@ public sealed class EventStore : StoredStateMachine
     /// <inheritdoc/>
     protected override void OnQuery(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Run(query, block: null, result);
 
-    // Replicas of 0.3.0 can run every earlier format. There, all commands must have their results and effects, even those they reject.
-    private static bool HasFormat3(in CommandContext context) => context.TypedFormat >= 3;
-
     private static (EventOperation Operation, string Space) Header(WireReader request) =>
         ((EventOperation)request.Number(byte.MaxValue), request.Text(EventLimits.SpaceBytes));
 
@@ -127,30 +124,33 @@ public sealed class EventStore : StoredStateMachine
     private static EventStatus Write(
         EventOperation operation, Space space, string name, WireReader from, WireWriter response, in CommandContext context)
     {
+        var format = EventFormats.Of(context);
+        if (format.UnknownOperations.Contains(operation))
+            return EventStatus.Malformed;
         switch (operation)
         {
             case EventOperation.Append:
                 return new EventLog(space).Append(name, from, context);
             case EventOperation.Delete when from.Number() is var last && from.IsComplete:
-                response.Flag(new EventLog(space).Delete(name, last, isAtomic: HasFormat3(context)));
+                response.Flag(new EventLog(space).Delete(name, last, format.DeletesAtomically));
                 return EventStatus.Ok;
             case EventOperation.Upload when (from.Number(), from.Bytes(EventLimits.PageBytes)) is var (position, part) && from.IsComplete:
                 return new Uploads(space).Add(name, position, part.Span, context.Height.Number);
-            case EventOperation.Discard when HasFormat3(context) && from.IsComplete:
+            case EventOperation.Discard when from.IsComplete:
                 new Uploads(space).Discard(name);
                 return EventStatus.Ok;
             case EventOperation.SaveSnapshot:
-            case EventOperation.ReplaceSnapshot when HasFormat3(context):
+            case EventOperation.ReplaceSnapshot:
                 return SaveSnapshot(operation, new ActorSnapshots(space, name), from, context.Height.Number);
             case EventOperation.DeleteSnapshot when (from.Number(), from.Text()) is var (sequence, upload) && from.IsComplete:
                 new ActorSnapshots(space, name).Delete(sequence, upload);
                 return EventStatus.Ok;
-            case EventOperation.Import when HasFormat3(context):
+            case EventOperation.Import:
                 return new EventImport(space).Append(from, context);
-            case EventOperation.ImportHighest when HasFormat3(context) && from.Number(long.MaxValue - 1) is var highest && from.IsComplete:
+            case EventOperation.ImportHighest when from.Number(long.MaxValue - 1) is var highest && from.IsComplete:
                 return new EventImport(space).RaiseHighest(name, highest, context.Height.Number);
             case EventOperation.Acquire or EventOperation.Renew or EventOperation.Release:
-                return new Leases(space).Change(operation, name, from, response, remembers: HasFormat3(context));
+                return new Leases(space).Change(operation, name, from, response, format.RemembersReleases);
             default:
                 return EventStatus.Malformed;
         }

@@ -32,8 +32,8 @@ internal sealed class ClockJumps(ActorCluster cluster)
             cluster.Advance(Poll);
             if (MostAdvanced?.TypedMachine is not { } machine)
                 return null;
-            if (!machine.NeedsTick(cluster.Now, cluster.World.Operator.Current.StateMachineVersion))
-                return machine.NextTimerDue;
+            if (!machine.Due.NeedsTick(cluster.Now, cluster.World.Operator.Current.StateMachineVersion))
+                return machine.Due.NextTimer;
         }
 
         return null;

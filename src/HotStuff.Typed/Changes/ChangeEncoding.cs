@@ -87,9 +87,9 @@ internal sealed class ChangeEncoding(Declarations declarations)
     /// <summary>Parses a change of either format; null if it is malformed.</summary>
     public static Change? TryRead(long number, ReadOnlySpan<byte> bytes)
     {
-        var isFormat2 = bytes is [Format2, ..];
+        var hasDetails = bytes is [Format2, ..];
         var isHidden = bytes is [HiddenChange, ..];
-        var reader = new CanonicalReader(isFormat2 || isHidden ? bytes[1..] : bytes);
+        var reader = new CanonicalReader(hasDetails || isHidden ? bytes[1..] : bytes);
         var height = reader.Int64();
         var time = reader.Int64();
         if (isHidden)
@@ -104,34 +104,35 @@ internal sealed class ChangeEncoding(Declarations declarations)
             Time = DateTimeOffset.FromUnixTimeMilliseconds(time),
             Name = Encoding.UTF8.GetString(Envelope.NameOf(call)),
             Command = Envelope.JsonOf(call).ToArray(),
-            Answer = reader.Take(isFormat2 ? reader.Int32() : reader.Remaining).ToArray(),
+            Answer = reader.Take(hasDetails ? reader.Int32() : reader.Remaining).ToArray(),
         };
-        if (isFormat2 && ReadDetails(ref reader, change) == SomeRows)
+        if (hasDetails && ReadDetails(ref reader, change) == SomeRows)
             change.Position = new ChangePosition(number, PartialHistoryOf(bytes));
         return reader.Failed ? null : change;
     }
 
+    public static byte[] EncodeCaller(ClientGrant grant, bool withOwnerName) => withOwnerName
+        ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name), BeforeOwnerName, .. Encoding.UTF8.GetBytes(grant.OwnerName)]
+        : [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)];
+
     /// <summary>Encodes a change with the rows that <paramref name="state"/> is about to commit.</summary>
-    public byte[] InFormat2(
-        in CommandContext context, in Clock clock, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer,
-        CommandStore state)
+    public byte[] Encode(MachineState state, ChangeCause cause, byte[] caller, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
-        var caller = cause == ChangeCause.Client && context.Grant is { } grant ? EncodeCaller(grant, clock) : [];
         // Earlier blocks have committed the other rows of a long migration.
-        var hasRows = clock.Phase != VersionPhase.Migrating && TryEncodeRows(state);
+        var hasRows = !state.IsMigrating && TryEncodeRows(state.Tables);
         var rows = hasRows ? _rows.WrittenSpan : [];
         Span<byte> block = stackalloc byte[Digest.Size];
-        context.Block.Hash.CopyTo(block);
+        state.Context.Block.Hash.CopyTo(block);
 
         var bytes = new byte[1 + 8 + 8 + (3 * 4) + BlockBytes + 4 + 1 + 1 + call.Length + answer.Length + caller.Length + rows.Length];
         var writer = new CanonicalWriter(bytes);
         writer.Byte(Format2);
-        writer.Int64(context.Height.Number);
-        writer.Int64(clock.Time);
+        writer.Int64(state.Context.Height.Number);
+        writer.Int64(state.Clock.Time);
         WriteSized(ref writer, call);
         WriteSized(ref writer, answer);
         writer.Int64(BinaryPrimitives.ReadInt64BigEndian(block));
-        writer.Int32(clock.Version);
+        writer.Int32(state.Clock.Version);
         writer.Byte((byte)cause);
         WriteSized(ref writer, caller);
         writer.Byte(hasRows ? AllRows : NoRows);
@@ -158,10 +159,6 @@ internal sealed class ChangeEncoding(Declarations declarations)
         writer.Int32(bytes.Length);
         writer.Bytes(bytes);
     }
-
-    private static byte[] EncodeCaller(ClientGrant grant, in Clock clock) => clock.IsFormat4 && grant.OwnerName != grant.Owner
-        ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name), BeforeOwnerName, .. Encoding.UTF8.GetBytes(grant.OwnerName)]
-        : [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)];
 
     private static ChangeCaller ReadCaller(string owner, ReadOnlySpan<byte> names) => names.IndexOf(BeforeOwnerName) is >= 0 and var end
         ? new(owner, Encoding.UTF8.GetString(names[..end])) { ListedName = Encoding.UTF8.GetString(names[(end + 1)..]) }

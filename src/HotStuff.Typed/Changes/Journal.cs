@@ -5,7 +5,7 @@ namespace HotStuff.Typed;
 
 /// <summary>The change feed: the latest changes, stored as part of the state. Its limits are part of the format.</summary>
 /// <remarks>
-/// No subscriber can read while a block executes. So in format 2, the changes of timers and of an unusually large block get extra room,
+/// No subscriber can read while a block executes. So the changes of timers and of an unusually large block get extra room,
 /// which shrinks at a rate that every subscriber can exceed.
 /// </remarks>
 internal static class Journal
@@ -26,15 +26,20 @@ internal static class Journal
     public static void LetTimePass(ref Clock clock, long milliseconds) =>
         clock.BurstBytes = Math.Max(0, clock.BurstBytes - (milliseconds * BurstBytesPerMillisecond));
 
-    public static void Add(EntryStore store, ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause)
+    public static void CountBurst(ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause)
     {
-        var added = EntryBytes + change.Length;
-        store.Put(KeyOf(++clock.LastChange), change);
-        if (clock.IsFormat2)
-            CountBurst(ref clock, ChangeEncoding.HeightOf(change), added, cause);
+        var (height, added) = (ChangeEncoding.HeightOf(change), EntryBytes + change.Length);
+        clock.LastHeightBytes = (height == clock.LastHeight ? clock.LastHeightBytes : 0) + added;
+        clock.LastHeight = height;
+        if (cause == ChangeCause.Timer || clock.LastHeightBytes > UsualBlockBytes)
+            clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
+    }
 
+    public static void Add(EntryStore store, ref Clock clock, ReadOnlySpan<byte> change)
+    {
+        store.Put(KeyOf(++clock.LastChange), change);
         var before = clock.ChangeBytes;
-        clock.ChangeBytes += added;
+        clock.ChangeBytes += EntryBytes + change.Length;
         for (var extraDrops = 0; clock.ChangeBytes > MaxBytes + clock.BurstBytes;)
         {
             if ((clock.ChangeBytes <= before && ++extraDrops > MaxExtraDrops)
@@ -106,14 +111,6 @@ internal static class Journal
         }
 
         return reader.Failed ? null : (changes, hasMore);
-    }
-
-    private static void CountBurst(ref Clock clock, long height, int added, ChangeCause cause)
-    {
-        clock.LastHeightBytes = (height == clock.LastHeight ? clock.LastHeightBytes : 0) + added;
-        clock.LastHeight = height;
-        if (cause == ChangeCause.Timer || clock.LastHeightBytes > UsualBlockBytes)
-            clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
     }
 
     private static AnswerKind? ProblemOf(EntryStore store, in Clock clock, PageRequest request)

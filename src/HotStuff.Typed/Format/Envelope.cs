@@ -114,8 +114,8 @@ internal readonly ref struct Envelope
     }
 
     /// <summary>Encodes a record as a call, for the given version of the rules.</summary>
-    public static byte[] Call(object record, int version, bool isFormat2 = false) =>
-        Call(record.GetType().Name, TypedJson.Write(record, TypedJson.In(version).GetTypeInfo(record.GetType()), isFormat2));
+    public static byte[] Call(object record, int version, JsonText text = JsonText.Escaped) =>
+        Call(record.GetType().Name, TypedJson.Write(record, TypedJson.In(version).GetTypeInfo(record.GetType()), text));
 
     public static byte[] Call(string name, ReadOnlySpan<byte> json)
     {

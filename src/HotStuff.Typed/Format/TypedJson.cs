@@ -6,6 +6,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
+/// <summary>How JSON has text beyond ASCII, and the special characters of HTML.</summary>
+internal enum JsonText
+{
+    Utf8,
+
+    /// <summary>As in typed format 1.</summary>
+    Escaped,
+}
+
 /// <summary>What decides how a record is read.</summary>
 /// <param name="Version">The version of the rules.</param>
 /// <param name="FillsLists">Whether an absent list is empty. Before typed format 3 it is uninitialized, which rules can observe.</param>
@@ -28,10 +37,9 @@ internal static class TypedJson
 
     public static JsonSerializerOptions In(JsonRules rules) => ByRules.GetOrAdd(rules, Create);
 
-    /// <summary>Format 1 escapes text beyond ASCII, and the special characters of HTML. Format 2 writes them as UTF-8.</summary>
-    public static byte[] Write(object? value, JsonTypeInfo type, bool isFormat2)
+    public static byte[] Write(object? value, JsonTypeInfo type, JsonText text)
     {
-        if (!isFormat2)
+        if (text == JsonText.Escaped)
             return JsonSerializer.SerializeToUtf8Bytes(value, type);
         using var json = JsonBuffer.Rent();
         JsonSerializer.Serialize(json.Writer, value, type);

@@ -11,9 +11,9 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 {
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    public override bool WasRepeated => machine.LastRun.WasRepeated;
+    public override bool WasRepeated => machine.State.LastRun.WasRepeated;
 
-    public override long? ChangeMade => machine.LastRun.Change;
+    public override long? ChangeMade => machine.State.LastRun.Change;
 
     public override IEnumerable<string> DeclaredTables => AllTables.Select(table => table.Name);
 
@@ -49,12 +49,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         var (clock, quota) = (Clock.Read(store), new ResponseQuota(store));
         var limits = new ResponseLimits(machine.MaxStoredResponseBytesIn(Math.Max(1, clock.Version)), chain.ResponseQuota);
         var owners = chain.Authorities?.Keys.Select(chain.Owners.IdOf).Distinct(StringComparer.Ordinal) ?? [ResponseShare.Everybody];
-        ResponsePool[] pools = chain.TypedFormat switch
-        {
-            1 => [],
-            2 => [ResponsePool.Writing, ResponsePool.Other],
-            _ => [ResponsePool.Writing, ResponsePool.Other, ResponsePool.Unnamed],
-        };
+        var pools = machine.State.FormatRulesOf(chain.TypedFormat).Responses.Pools;
         return [.. owners.SelectMany(_ => pools, ShareOf)];
 
         ResponseShare ShareOf(string owner, ResponsePool pool)
@@ -109,7 +104,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         Envelope.Read(command) is { IsCommand: true } request ? Convert.ToHexStringLower(request.Id) : null;
 
     public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) =>
-        TypedRefusals.In(result, WasRepeated ? null : ((IExplainedMachine)machine).LastFailure);
+        TypedRefusals.In(result, WasRepeated ? null : machine.Failures.OfLastRequest);
 
     /// <summary>Reports a timer or the start of a version. No client receives its response.</summary>
     public void ReportOwn(ChangeCause cause, in CommandContext context, byte[] call, byte[] answer) => RanOwnCommand?.Invoke(new OwnCommand(

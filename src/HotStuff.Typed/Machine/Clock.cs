@@ -49,15 +49,6 @@ internal record struct Clock
     /// <summary>The typed format of the state. Format 1 stores neither it nor the following counters.</summary>
     public int Format { get; set; }
 
-    /// <summary>Whether the format is at least 2.</summary>
-    public readonly bool IsFormat2 => Format >= 2;
-
-    /// <summary>Whether the format is at least 3.</summary>
-    public readonly bool IsFormat3 => Format >= 3;
-
-    /// <summary>Whether the format is at least 4.</summary>
-    public readonly bool IsFormat4 => Format >= 4;
-
     /// <summary>Responses that were stored in format 1 may exist until this time.</summary>
     public long Format1ResponsesUntil { get; set; }
 
@@ -134,21 +125,21 @@ internal record struct Clock
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
-        if (IsFormat2)
+        if (Format >= 2)
         {
             writer.Byte((byte)Format);
             Write(ref writer, [Format1ResponsesUntil, WritingResponseBytes, OtherResponseBytes, BurstBytes, LastHeight, LastHeightBytes]);
             writer.Int64(NextDeadline);
         }
 
-        if (IsFormat3)
+        if (Format >= 3)
         {
             writer.Int32(VersionBeforeFormat3);
             writer.Byte((byte)Phase);
             Write(ref writer, [UnnamedResponseBytes, NextNamedExpiry]);
         }
 
-        if (IsFormat4)
+        if (Format >= 4)
             writer.Int64(Format3ResponsesUntil);
         store.Put(Key, bytes[..writer.Length]);
     }

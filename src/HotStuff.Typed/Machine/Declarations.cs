@@ -109,7 +109,7 @@ internal sealed class Declarations
         if (table.Indexes.Select(index => index.Declaration).FirstOrDefault(index => index.Since > machine.LatestVersion) is { } late)
             throw Mistake($"the index {late.Name} needs version {late.Since}: override LatestVersion, which is {machine.LatestVersion}");
         var since = Math.Max(TypedJson.SinceOf(field), TypedJson.SinceOf(field.DeclaringType!.GetProperty(name, Declared)));
-        table.Attach(machine, since);
+        table.Attach(machine.State, since);
         Tables.Add((table, since));
     }
 
@@ -153,7 +153,7 @@ internal sealed class Handler(MethodInfo method, Type request, Type answer, bool
     /// <summary>The first version in which only a timer may run the command.</summary>
     public int TimerOnlySince { get; } = request.GetCustomAttribute<TimerOnlyAttribute>()?.Since ?? int.MaxValue;
 
-    public object? Invoke(TypedStateMachine machine, object record) => _invoker.Invoke(machine, record);
+    public object? Invoke(IServiceRules machine, object record) => _invoker.Invoke(machine, record);
 
     public (JsonTypeInfo Request, JsonTypeInfo Answer) JsonIn(JsonRules rules)
     {

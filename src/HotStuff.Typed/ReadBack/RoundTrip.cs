@@ -21,7 +21,7 @@ internal static class RoundTrip
         var problem = TryRead(json, type, out var copy) is { } failure
             ? UnreadablePart.Describe(json, type, failure)
             : Difference(value, copy, type)
-                ?? (hasInvalidText ? InvalidText : JsonDifference(json, TypedJson.Write(copy, type.Json, isFormat2: true)));
+                ?? (hasInvalidText ? InvalidText : JsonDifference(json, TypedJson.Write(copy, type.Json, JsonText.Utf8)));
         return problem is null ? null : RecordTypes.NameOf(type.Json.Type) + problem;
     }
 
@@ -32,7 +32,7 @@ internal static class RoundTrip
             copy = JsonSerializer.Deserialize(json, type.Json);
             return null;
         }
-        catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
+        catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
         {
             copy = null;
             return exception;

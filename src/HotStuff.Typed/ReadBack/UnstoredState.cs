@@ -61,7 +61,7 @@ internal sealed class UnstoredState(FieldInfo[] fields, MemberInfo[] visible)
                 : ((FieldInfo)member).GetValue(owners[^1]);
             return TextOf(value, owners);
         }
-        catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
+        catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
         {
             return exception.GetType().Name;
         }

@@ -3,15 +3,13 @@ using static HotStuff.Typed.StoredResponses;
 
 namespace HotStuff.Typed;
 
-/// <summary>The responses of named commands from format 3: a queue in order of expiry, and an index from request id to expiry.</summary>
+/// <summary>The responses of named commands: a queue in order of expiry, and an index from request id to expiry.</summary>
 /// <remarks>
 /// Request ids are random, so compactions, checkpoints and replicas that catch up must keep revisiting whatever is stored under them. Here
 /// that is only the index, with 42 bytes for an id. The responses are added at one end of their range, and removed at the other.
 /// </remarks>
 internal sealed class NamedResponses(EntryStore store, ResponseQuota quota)
 {
-    private const int Format3IdBytes = 16;
-
     // What a response is charged for its two entries, in addition to its own bytes.
     private const int OverheadBytes = 200;
 
@@ -20,21 +18,21 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota)
 
     private static readonly byte[] End = [0, (byte)(OwnEntry.NamedResponse + 1)];
 
-    /// <summary>The time by which all responses that are stored now will have expired.</summary>
-    public static long AllExpiredAt(in Clock clock) => clock.Time + (2 * Day);
-
-    public byte[]? Find(in Envelope command, Requester requester, byte[] fingerprint, in Clock clock) =>
-        Find(IdOf(command, requester, clock.IsFormat4), fingerprint)
-        ?? (clock.Time <= clock.Format3ResponsesUntil ? Find(IdOf(command, requester, isFull: false), fingerprint) : null);
-
-    public void Add(in Envelope command, in NewResponse response, ref Clock clock)
+    public byte[]? Find(byte[] id, byte[] fingerprint)
     {
-        var id = IdOf(command, response.Requester, clock.IsFormat4);
-        var expiry = command.Deadline + Day;
-        var charge = ResponseQuota.ChargeFor(response, OverheadBytes + response.Answer.Length);
+        if (!store.Entries.TryGet(IndexKeyOf(id), out var expiry))
+            return null;
+        store.Entries.TryGet(OwnKeys.Of(OwnEntry.NamedResponse, BinaryPrimitives.ReadInt64BigEndian(expiry), id), out var entry);
+        return AnswerIn(ChargedEntry.ContentOf(entry), fingerprint);
+    }
+
+    public void Add(byte[] id, in IdentifiedCommand command, ResponsePool pool, byte[] answer, ref Clock clock)
+    {
+        var expiry = command.Envelope.Deadline + Day;
+        var charge = ResponseQuota.ChargeFor(command.Requester, pool, OverheadBytes + answer.Length);
         quota.Add(charge, ref clock);
         store.Put(IndexKeyOf(id), OwnKeys.BytesOf(expiry));
-        store.Put(OwnKeys.Of(OwnEntry.NamedResponse, expiry, id), ChargedEntry.Of(charge, response.Fingerprint, response.Answer));
+        store.Put(OwnKeys.Of(OwnEntry.NamedResponse, expiry, id), ChargedEntry.Of(charge, command.Fingerprint, answer));
         clock.NextNamedExpiry = Math.Min(clock.NextNamedExpiry, expiry);
     }
 
@@ -50,20 +48,7 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota)
         }
     }
 
-    // A client that finds two request ids with one hash gets two distinct receipts for one execution.
-    private static ReadOnlySpan<byte> IdOf(in Envelope command, Requester requester, bool isFull) => isFull
-        ? Fingerprint.OfBytes([.. command.Id, .. requester.Caller])
-        : Fingerprint.OfBytes([.. command.Id, .. requester.IdScope]).AsSpan(0, Format3IdBytes);
-
     private static byte[] IndexKeyOf(ReadOnlySpan<byte> id) => [0, (byte)OwnEntry.RequestId, .. id];
-
-    private byte[]? Find(ReadOnlySpan<byte> id, byte[] fingerprint)
-    {
-        if (!store.Entries.TryGet(IndexKeyOf(id), out var expiry))
-            return null;
-        store.Entries.TryGet(OwnKeys.Of(OwnEntry.NamedResponse, BinaryPrimitives.ReadInt64BigEndian(expiry), id), out var entry);
-        return AnswerIn(ChargedEntry.ContentOf(entry), fingerprint);
-    }
 
     // Starting at the next expiry skips the tombstones of all earlier responses, even after a restart.
     private List<(byte[] Key, byte[] Charge)> NextExpired(ref Clock clock)

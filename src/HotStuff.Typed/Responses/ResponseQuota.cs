@@ -8,11 +8,11 @@ namespace HotStuff.Typed;
 /// </summary>
 internal enum ResponsePool : byte
 {
-    /// <summary>Responses of commands that changed the state. In format 3, only of named ones.</summary>
+    /// <summary>Responses of named commands that changed the state.</summary>
     Writing = 1,
     Other = 2,
 
-    /// <summary>Responses of unnamed commands that changed the state, in format 3.</summary>
+    /// <summary>Responses of unnamed commands that changed the state.</summary>
     Unnamed = 3,
 }
 
@@ -31,18 +31,18 @@ internal readonly record struct ResponseLimits(long Shared, long? PerMember)
     };
 }
 
-/// <summary>Bounds the stored responses from typed format 2, in total and for each caller.</summary>
+/// <summary>Bounds the stored responses, in total and for each caller.</summary>
 internal sealed class ResponseQuota(EntryStore store)
 {
     private const int ChargeHeadBytes = 1 + 4;
 
     /// <summary>What a response costs whom, which is stored with it: the pool (1), the bytes (4) and the accounts.</summary>
-    public static byte[] ChargeFor(in NewResponse response, int bytes)
+    public static byte[] ChargeFor(Requester requester, ResponsePool pool, int bytes)
     {
-        var charge = new byte[ChargeHeadBytes + response.Requester.Accounts.Length];
-        charge[0] = (byte)response.Pool;
+        var charge = new byte[ChargeHeadBytes + requester.Accounts.Length];
+        charge[0] = (byte)pool;
         BinaryPrimitives.WriteInt32BigEndian(charge.AsSpan(1), bytes);
-        response.Requester.Accounts.CopyTo(charge, ChargeHeadBytes);
+        requester.Accounts.CopyTo(charge, ChargeHeadBytes);
         return charge;
     }
 

@@ -1,7 +1,7 @@
 namespace HotStuff.Typed;
 
 /// <summary>Stores the responses of recent commands by request id, so that a retried command runs only once.</summary>
-internal sealed class StoredResponses
+internal class StoredResponses
 {
     /// <summary>For this many milliseconds after the deadline, a client can still learn for certain whether its command ran.</summary>
     public const long Grace = 60_000;
@@ -17,64 +17,96 @@ internal sealed class StoredResponses
     /// <summary>The approximate memory overhead of an entry.</summary>
     public const int EntryBytes = 64;
 
-    private readonly UnnamedResponses _unnamed;
+    private readonly IServiceRules _rules;
+    private readonly ResponseQuota _quota;
     private readonly NamedResponses _named;
 
-    public StoredResponses(EntryStore store)
+    public StoredResponses(MachineState state, IServiceRules rules)
     {
-        Quota = new ResponseQuota(store);
-        Legacy = new LegacyResponses(store, Quota);
-        _unnamed = new UnnamedResponses(store, Quota);
-        _named = new NamedResponses(store, Quota);
+        _rules = rules;
+        _quota = new ResponseQuota(state.Store);
+        _named = new NamedResponses(state.Store, _quota);
+        State = state;
+        Unnamed = new UnnamedResponses(state.Store, _quota);
+        Legacy = new LegacyResponses(state, _quota, _named);
     }
 
-    public ResponseQuota Quota { get; }
+    public virtual IReadOnlyList<ResponsePool> Pools => [ResponsePool.Writing, ResponsePool.Other, ResponsePool.Unnamed];
 
-    public LegacyResponses Legacy { get; }
+    protected MachineState State { get; }
 
-    /// <summary>The response for a command whose deadline does not let it run; null if it may run.</summary>
-    public static byte[]? CheckDeadline(in Envelope command, in Clock clock)
-    {
-        AnswerKind? kind = command.Deadline < clock.Time - Grace || command.Deadline > clock.Time + Day ? AnswerKind.OutOfTime
-            : command.Deadline < clock.Time ? AnswerKind.TooLate
-            : null;
-        // The chain's time lets a client correct its deadline.
-        return kind is null ? null : [(byte)kind, .. clock.IsFormat2 ? OwnKeys.BytesOf(clock.Time) : []];
-    }
+    protected UnnamedResponses Unnamed { get; }
+
+    protected LegacyResponses Legacy { get; }
 
     /// <summary>The response after a stored fingerprint, or <see cref="AnswerKind.RequestReused"/> if it is another command's.</summary>
     public static byte[] AnswerIn(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> fingerprint) =>
         stored.StartsWith(fingerprint) ? stored[fingerprint.Length..].ToArray() : [(byte)AnswerKind.RequestReused];
 
-    /// <summary>Finds a response that was stored in format 2 or later.</summary>
-    public byte[]? Find(in Envelope command, Requester requester, byte[] fingerprint, in Clock clock)
+    public virtual IdentifiedCommand Identify(Envelope command, ParsedRequest? request)
     {
-        if (command.Kind != RequestKind.NamedCommand)
-            return _unnamed.Find(command, requester, fingerprint, clock);
-        return (clock.IsFormat3 ? _named.Find(command, requester, fingerprint, clock) : null)
-            ?? (LegacyResponses.Exist(clock) ? Legacy.Find(LegacyResponses.Format2KeyOf(command, requester), fingerprint) : null);
+        var requester = Requester.Of(State.Context);
+        // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
+        var fingerprint = command.Kind == RequestKind.NamedCommand
+            ? MeaningOf(command.Body.ToArray(), request?.Handler)
+            : UnnamedResponses.FingerprintOf(command, requester);
+        return new IdentifiedCommand(command, request?.Record, requester, fingerprint);
     }
 
-    /// <summary>Stores a response in format 2 or later, and charges it to the requester.</summary>
-    public void Add(in Envelope command, in NewResponse response, ref Clock clock)
+    public virtual byte[]? Find(in IdentifiedCommand command) =>
+        (command.IsNamed ? _named.Find(IdOf(command), command.Fingerprint) : Unnamed.Find(command)) ?? Legacy.Find(command);
+
+    /// <summary>The response for a command whose deadline does not let it run; null if it may run.</summary>
+    public virtual byte[]? CheckDeadline(in Envelope command)
     {
-        if (command.Kind != RequestKind.NamedCommand)
-            _unnamed.Add(command, response, ref clock);
-        else if (clock.IsFormat3)
-            _named.Add(command, response, ref clock);
+        var now = State.Clock.Time;
+        AnswerKind? kind = command.Deadline < now - Grace || command.Deadline > now + Day ? AnswerKind.OutOfTime
+            : command.Deadline < now ? AnswerKind.TooLate
+            : null;
+        // The chain's time lets a client correct its deadline.
+        return kind is null ? null : [(byte)kind, .. OwnKeys.BytesOf(now)];
+    }
+
+    /// <summary>Whether the response can be stored if the command changes the state.</summary>
+    public virtual bool HasRoomFor(in IdentifiedCommand command) => HasRoom(WritingPoolOf(command), command.Requester);
+
+    /// <summary>Stores a response, and charges it to the requester. It always succeeds for a command that has changed the state.</summary>
+    public virtual bool TryAdd(in IdentifiedCommand command, byte[] answer, bool hasChangedState)
+    {
+        if ((AnswerKind)answer[0] is AnswerKind.NotUnderstood or AnswerKind.Denied)
+            return false;
+        if (!hasChangedState && !HasRoom(ResponsePool.Other, command.Requester))
+            return false;
+        Add(command, hasChangedState ? WritingPoolOf(command) : ResponsePool.Other, answer);
+        return true;
+    }
+
+    public virtual void ForgetOld()
+    {
+        Legacy.ForgetOld();
+        Unnamed.ForgetOld(ref State.Clock);
+        _named.ForgetOld(ref State.Clock);
+    }
+
+    /// <summary>A full hash, because two request ids with one hash would give a client two distinct receipts for one execution.</summary>
+    protected virtual byte[] IdOf(in IdentifiedCommand command) =>
+        Fingerprint.OfBytes([.. command.Envelope.Id, .. command.Requester.Caller]);
+
+    protected virtual ResponsePool WritingPoolOf(in IdentifiedCommand command) =>
+        command.IsNamed ? ResponsePool.Writing : ResponsePool.Unnamed;
+
+    protected virtual void Add(in IdentifiedCommand command, ResponsePool pool, byte[] answer)
+    {
+        if (command.IsNamed)
+            _named.Add(IdOf(command), command, pool, answer, ref State.Clock);
         else
-            Legacy.AddFormat2(command, response, ref clock);
+            Unnamed.Add(command, pool, answer, ref State.Clock);
     }
 
-    public void ForgetOld(ref Clock clock)
-    {
-        Legacy.ForgetOld(ref clock);
-        if (clock.IsFormat2)
-            _unnamed.ForgetOld(ref clock);
-        if (clock.IsFormat3)
-            _named.ForgetOld(ref clock);
-    }
+    private bool HasRoom(ResponsePool pool, Requester requester) =>
+        _quota.HasRoom(pool, requester, new(_rules.MaxStoredResponseBytesIn(State.Version), State.Context.ResponseQuota), State.Clock);
+
+    private byte[] MeaningOf(byte[] call, Handler? handler) =>
+        (handler is null ? null : RuleFailures.TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(State.JsonRules).Request)))
+        ?? Fingerprint.OfBytes(call);
 }
-
-/// <summary>A response to store, with the fingerprint of its command.</summary>
-internal readonly record struct NewResponse(Requester Requester, ResponsePool Pool, byte[] Fingerprint, byte[] Answer);

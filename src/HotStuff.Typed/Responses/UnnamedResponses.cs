@@ -3,11 +3,11 @@ using static HotStuff.Typed.StoredResponses;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// The responses of unnamed commands from format 2. All copies of such a command have the same deadline, so its response is a single entry,
+/// The responses of unnamed commands. All copies of such a command have the same deadline, so its response is a single entry,
 /// whose key starts with the deadline.
 /// </summary>
 /// <remarks>
-/// In format 3, a command with a <see cref="SlotId"/> overwrites the previous response of its slot. So the number of entries follows the
+/// A command with a <see cref="SlotId"/> overwrites the previous response of its slot. So the number of entries follows the
 /// number of commands in flight, and not their rate.
 /// </remarks>
 internal sealed class UnnamedResponses(EntryStore store, ResponseQuota quota)
@@ -22,26 +22,33 @@ internal sealed class UnnamedResponses(EntryStore store, ResponseQuota quota)
     public static byte[] FingerprintOf(in Envelope command, Requester requester) =>
         Fingerprint.OfBytes([.. command.Id, .. requester.IdScope, .. command.Body]);
 
-    public byte[]? Find(in Envelope command, Requester requester, byte[] fingerprint, in Clock clock)
+    public byte[]? Find(in IdentifiedCommand command)
     {
-        if (HasSlot(command, clock) && store.Entries.TryGet(SlotKeyOf(command, requester), out var slot))
+        if (SlotId.Is(command.Envelope.Id) && store.Entries.TryGet(SlotKeyOf(command.Envelope, command.Requester), out var slot))
         {
             var stored = ChargedEntry.ContentOf(slot)[SlotId.UseBytes..];
-            if (stored.StartsWith(fingerprint))
-                return stored[fingerprint.Length..].ToArray();
+            if (stored.StartsWith(command.Fingerprint))
+                return stored[command.Fingerprint.Length..].ToArray();
         }
 
-        return store.Entries.TryGet(OwnKeyOf(command, fingerprint), out var entry) ? ChargedEntry.ContentOf(entry).ToArray() : null;
+        return FindWithoutSlot(command);
     }
 
-    public void Add(in Envelope command, in NewResponse response, ref Clock clock)
+    public byte[]? FindWithoutSlot(in IdentifiedCommand command) =>
+        store.Entries.TryGet(OwnKeyOf(command), out var entry) ? ChargedEntry.ContentOf(entry).ToArray() : null;
+
+    public void Add(in IdentifiedCommand command, ResponsePool pool, byte[] answer, ref Clock clock)
     {
-        if (HasSlot(command, clock) && TryAddToSlot(command, response, ref clock))
-            return;
-        var key = OwnKeyOf(command, response.Fingerprint);
-        var charge = ResponseQuota.ChargeFor(response, EntryBytes + key.Length + response.Answer.Length);
+        if (!SlotId.Is(command.Envelope.Id) || !TryAddToSlot(command, pool, answer, ref clock))
+            AddWithoutSlot(command, pool, answer, ref clock);
+    }
+
+    public void AddWithoutSlot(in IdentifiedCommand command, ResponsePool pool, byte[] answer, ref Clock clock)
+    {
+        var key = OwnKeyOf(command);
+        var charge = ResponseQuota.ChargeFor(command.Requester, pool, EntryBytes + key.Length + answer.Length);
         quota.Add(charge, ref clock);
-        Put(key, ChargedEntry.Of(charge, [], response.Answer), ref clock);
+        Put(key, ChargedEntry.Of(charge, [], answer), ref clock);
     }
 
     public void ForgetOld(ref Clock clock)
@@ -58,10 +65,8 @@ internal sealed class UnnamedResponses(EntryStore store, ResponseQuota quota)
         }
     }
 
-    private static bool HasSlot(in Envelope command, in Clock clock) => clock.IsFormat3 && SlotId.Is(command.Id);
-
-    private static byte[] OwnKeyOf(in Envelope command, byte[] fingerprint) =>
-        OwnKeys.Of(OwnEntry.UnnamedResponse, command.Deadline, fingerprint);
+    private static byte[] OwnKeyOf(in IdentifiedCommand command) =>
+        OwnKeys.Of(OwnEntry.UnnamedResponse, command.Envelope.Deadline, command.Fingerprint);
 
     // It is shorter than a command's own key, so the two never collide.
     private static byte[] SlotKeyOf(in Envelope command, Requester requester) =>
@@ -70,12 +75,12 @@ internal sealed class UnnamedResponses(EntryStore store, ResponseQuota quota)
     /// <summary>
     /// False if the slot holds a response that may still be needed: that of a later use, or, without authorities, of another session.
     /// </summary>
-    private bool TryAddToSlot(in Envelope command, in NewResponse response, ref Clock clock)
+    private bool TryAddToSlot(in IdentifiedCommand command, ResponsePool pool, byte[] answer, ref Clock clock)
     {
-        var key = SlotKeyOf(command, response.Requester);
-        var use = SlotId.UseOf(command.Id);
-        byte[] label = [.. use, .. response.Fingerprint];
-        var charge = ResponseQuota.ChargeFor(response, (EntryBytes + key.Length + label.Length + response.Answer.Length) | SizeMask);
+        var key = SlotKeyOf(command.Envelope, command.Requester);
+        var use = SlotId.UseOf(command.Envelope.Id);
+        byte[] label = [.. use, .. command.Fingerprint];
+        var charge = ResponseQuota.ChargeFor(command.Requester, pool, (EntryBytes + key.Length + label.Length + answer.Length) | SizeMask);
         if (!store.Entries.TryGet(key, out var previous))
         {
             quota.Add(charge, ref clock);
@@ -86,7 +91,7 @@ internal sealed class UnnamedResponses(EntryStore store, ResponseQuota quota)
             return false;
         }
 
-        Put(key, ChargedEntry.Of(charge, label, response.Answer), ref clock);
+        Put(key, ChargedEntry.Of(charge, label, answer), ref clock);
         return true;
     }
 

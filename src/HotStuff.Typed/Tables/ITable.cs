@@ -15,7 +15,7 @@ internal interface ITable
 
     IReadOnlyList<StoredIndex> Indexes { get; }
 
-    void Attach(TypedStateMachine owner, int since);
+    void Attach(MachineState owner, int since);
 
     /// <summary>Reads a stored row as that version does; null if there is none, or if it cannot be read.</summary>
     object? ReadableRowIn(int version, byte[]? json);

@@ -70,7 +70,7 @@ internal sealed class StoredIndex(string table, IndexDeclaration declaration)
         {
             return (EntryOf(row, rowKey), false);
         }
-        catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
+        catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
         {
             return (null, true);
         }

@@ -30,7 +30,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private readonly byte[] _prefix;
     private readonly byte[] _countKey;
     private readonly StoredIndex[] _indexes;
-    private TypedStateMachine? _owner;
+    private MachineState? _owner;
     private JsonTypeInfo<TRow>? _json;
     private StoredType? _stored;
     private JsonRules _jsonRules;
@@ -76,11 +76,11 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     IReadOnlyList<StoredIndex> ITable.Indexes => _indexes;
 
-    private TypedStateMachine Owner =>
+    private MachineState Owner =>
         _owner ?? throw new InvalidOperationException($"The table {_name} is no field of a {nameof(TypedStateMachine)}.");
 
-    private CommandStore State => Owner.RulesVersion >= _since
-        ? Owner.State
+    private CommandStore State => Owner.Version >= _since
+        ? Owner.Tables
         : throw new InvalidOperationException($"The table {_name} has [Since({_since})]: use it only if Version >= {_since}.");
 
     private JsonTypeInfo<TRow> Json
@@ -103,15 +103,10 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             object? boxed = value;
             var replacements = Utf8TextEncoder.Replacements;
-            var row = TypedJson.Write(boxed, Json, Owner.IsFormat2);
-            Owner.Writes.Check(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
+            var row = TypedJson.Write(boxed, Json, Owner.Format.Text);
+            Owner.Format.CheckWrite(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
-            if (bytes.Length > IStateStore.MaxKeyBytes && Owner.IsFormat2)
-            {
-                throw new CallerMistakeException(
-                    $"a key of the table {_name} is too long: table name and key may have 1,000 bytes together");
-            }
-
+            Owner.Format.CheckKey(_name, bytes);
             var isNew = !State.Contains(bytes);
             var updates = PlanIndexes(bytes, row);
             State.Put(bytes, row);
@@ -186,8 +181,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             if (ReadableRowOf(json, Json) is TRow row)
                 visit(KeyOf(key), row);
-            else if (Owner.IsFormat4 && UnmigratedRows.IsUnreadable(json, row: null))
-                new UnmigratedRows(State, Owner.RulesVersion).Add(key, UnmigratedRows.Read);
+            else if (UnmigratedRows.IsUnreadable(json, row: null))
+                Owner.Format.SkippedRowsOf(Owner.Version)?.Add(key, UnmigratedRows.Read);
         });
     }
 
@@ -196,7 +191,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    void ITable.Attach(TypedStateMachine owner, int since) => (_owner, _since) = (owner, since);
+    void ITable.Attach(MachineState owner, int since) => (_owner, _since) = (owner, since);
 
     object? ITable.ReadableRowIn(int version, byte[]? json) => ReadableRowOf(json, JsonIn(Owner.JsonRules with { Version = version }));
 
@@ -227,7 +222,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             return json is null ? null : (object?)JsonSerializer.Deserialize(json, type);
         }
-        catch (Exception exception) when (!TypedStateMachine.IsOfMachine(exception))
+        catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
         {
             return null;
         }
@@ -241,7 +236,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return KeyValuePair.Create(KeyOf(key), RowOf(json));
     }
 
-    private bool IsActive(StoredIndex index) => index.Declaration.Since <= Owner.RulesVersion;
+    private bool IsActive(StoredIndex index) => index.Declaration.Since <= Owner.Version;
 
     /// <summary>Checks a write against all indexes before anything changes. The JSON is null for a removal.</summary>
     private IndexUpdate[] PlanIndexes(ReadOnlySpan<byte> key, byte[]? json)
@@ -254,7 +249,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         (JsonRules Rules, object? Before, object? After) read = default;
         for (var i = 0; i < active.Length; i++)
         {
-            if (Owner.JsonRulesOfIndex(Math.Max(_since, active[i].Declaration.Since)) is var rules && rules != read.Rules)
+            if (TypedFormats.JsonRulesOfIndex(Owner, Math.Max(_since, active[i].Declaration.Since)) is var rules && rules != read.Rules)
             {
                 var type = rules == Owner.JsonRules ? Json : JsonIn(rules);
                 // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.

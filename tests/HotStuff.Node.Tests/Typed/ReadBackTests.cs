@@ -125,7 +125,7 @@ public sealed class ReadBackTests
         Grown[] row = [new(new Checked(1)), new(new Checked(2), [1])];
         var type = StoredType.Of(row.GetType(), new JsonRules(2, FillsLists: true));
 
-        Assert.Null(RoundTrip.Problem(row, TypedJson.Write(row, type.Json, isFormat2: true), type, hasInvalidText: false));
+        Assert.Null(RoundTrip.Problem(row, TypedJson.Write(row, type.Json, JsonText.Utf8), type, hasInvalidText: false));
     }
 
     [Fact]
@@ -213,7 +213,7 @@ public sealed class ReadBackTests
     {
         var machine = new OneTable<int, Omitted>(rows => (rows[1] = rows[2] = new Omitted(0)).Tries + rows[1].Tries);
         List<string> warnings = [];
-        machine.Writes.Warn = warnings.Add;
+        machine.State.Writes.Warn = warnings.Add;
 
         Assert.Equal("\0\"3\""u8.ToArray(), machine.Run(Machines.Command(1, "Do", "{}"), format: format));
         Assert.StartsWith("Omitted has code", Assert.Single(warnings), StringComparison.Ordinal);
@@ -258,7 +258,7 @@ public sealed class ReadBackTests
     {
         var machine = new OneTable<int, T>(rows => (rows[1] = row) is null);
         List<string> warnings = [];
-        machine.Writes.Warn = warnings.Add;
+        machine.State.Writes.Warn = warnings.Add;
         machine.Run(Machines.Command(1, "Do", "{}"), format: format);
         return warnings;
     }

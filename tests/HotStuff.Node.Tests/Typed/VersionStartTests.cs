@@ -282,7 +282,7 @@ public sealed class VersionStartTests
         var chain = Upgrading(club, rows: 35);
 
         var ticks = 0;
-        for (; ticks < 100 && club.NeedsTick(DateTimeOffset.UnixEpoch, version: 2); ticks++)
+        for (; ticks < 100 && club.Due.NeedsTick(DateTimeOffset.UnixEpoch, version: 2); ticks++)
             chain.Run(Envelope.Tick);
 
         Assert.Equal((7, "3500"), (ticks, chain.Query(new SumFees())));

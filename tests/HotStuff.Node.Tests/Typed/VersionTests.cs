@@ -61,7 +61,7 @@ public sealed class VersionTests
         byte[][] commands =
         [
             Envelope.Command(
-                RequestKind.NamedCommand, new byte[16], Start, Envelope.Call(new Old.Stock("tée", 2, Note: "<ü>"), TypedJson.Latest, format == 2)),
+                RequestKind.NamedCommand, new byte[16], Start, Envelope.Call(new Old.Stock("tée", 2, Note: "<ü>"), TypedJson.Latest, format == 2 ? JsonText.Utf8 : JsonText.Escaped)),
             Command(1, "Hold", """{"item":"tée","seconds":5}"""),
             Command(2, "Stock", """{"item":"","count":1001}"""),
             Command(3, "Stock", """{"item":"","count":13}"""),

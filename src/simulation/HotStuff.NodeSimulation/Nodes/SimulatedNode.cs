@@ -204,7 +204,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var observer = new NodeObserver(node, process.Time);
         var loop = new TickLoop(
             client,
-            now => IsValidator() && typed.NeedsTick(now, node.Configuration.StateMachineVersion),
+            now => IsValidator() && typed.Due.NeedsTick(now, node.Configuration.StateMachineVersion),
             async () => IsValidator() && await observer.ReportAsync() is { Protocol.HasAbandonedCommands: true },
             problem => world.Note($"{Id} cannot tick: {problem}"));
         return loop.RunAsync(CancellationToken.None);

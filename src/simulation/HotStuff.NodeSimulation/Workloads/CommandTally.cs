@@ -23,7 +23,7 @@ internal sealed class CommandTally(NodeWorld world, TypedStateMachine machine) :
 
     public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result)
     {
-        if (machine.LastRun.WasRepeated || NameOf(command) is not { } name)
+        if (machine.State.LastRun.WasRepeated || NameOf(command) is not { } name)
             return;
         var answer = result is [(byte)AnswerKind.NotStored, .. var rest] ? rest : result;
         if (answer is [(byte)AnswerKind.Answer, ..])

@@ -55,7 +55,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     public List<Posting> ReadPostings()
     {
-        State.Begin(isCommand: false);
+        State.Tables.Begin(isCommand: false);
         var postings = new List<Posting>();
         string? cursor = null;
         do
@@ -65,7 +65,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
             cursor = page.Next;
         }
         while (cursor is not null);
-        State.End();
+        State.Tables.End();
         return postings;
     }
 

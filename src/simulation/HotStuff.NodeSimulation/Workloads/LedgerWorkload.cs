@@ -28,7 +28,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     public override IStateMachine CreateMachine(int version)
     {
         var ledger = version == 1 ? new Ledger() : new LedgerVersion2();
-        ledger.Failed = (name, exception) =>
+        ledger.Failures.Listener = (name, exception) =>
         {
             if (name.StartsWith(UnmigratedRows.Begin, StringComparison.Ordinal))
                 World.Fail(Checks.Invariant, $"{name} has thrown: {exception.Message}", exception);

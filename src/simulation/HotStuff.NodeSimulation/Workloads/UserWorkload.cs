@@ -27,7 +27,7 @@ internal sealed class UserWorkload(NodeWorld world, UserService service) : Workl
     /// <summary>A client would only learn that its request has failed, and nobody would learn it of a timer.</summary>
     public static IStateMachine FailOnException(NodeWorld world, IStateMachine machine)
     {
-        (machine as TypedStateMachine)?.Failed = (name, exception) =>
+        (machine as TypedStateMachine)?.Failures.Listener = (name, exception) =>
             world.Fail(Checks.Invariant, $"{name} has thrown {exception.GetType().Name}: {exception.Message}", exception);
         return machine;
     }

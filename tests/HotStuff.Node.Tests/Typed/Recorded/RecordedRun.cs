@@ -23,7 +23,7 @@ internal sealed class RecordedRun
     public RecordedRun(int seed)
     {
         (_seed, _random) = (seed, new Random(seed));
-        _depot.Failed = (name, _) => Note(name);
+        _depot.Failures.Listener = (name, _) => Note(name);
         Views.RanOwnCommand = own => _seen.Write([.. own.Command, .. own.Result]);
         if (seed % 3 == 0)
             return;
@@ -79,7 +79,7 @@ internal sealed class RecordedRun
         var (command, grant) = _sent.Count > 0 && _random.Next(4) == 0 ? Retry() : (NewRequest(), Pick(_grants));
         _sent.Add((command, grant));
         Machine.Apply(context with { Grant = grant }, command, _seen);
-        Note(Invariant($"{Views.WasRepeated} {Views.ChangeMade} {_depot.NextTimerDue} {_depot.HasBegun(context.Version)}"));
+        Note(Invariant($"{Views.WasRepeated} {Views.ChangeMade} {_depot.Due.NextTimer} {_depot.Due.HasBegun(context.Version)}"));
     }
 
     private void Query(CommandContext next)

@@ -1,13 +1,15 @@
 namespace HotStuff.Typed;
 
 /// <summary>
-/// Builds the indexes that a version adds to existing tables. They end up as if they had been built in the block in which it begins.
+/// Builds the indexes that the next version adds to existing tables. They end up as if they had been built in its first block.
 /// </summary>
-internal sealed class NewIndexes(Declarations declarations, int version, EntryStore store, CommandStore state, bool listsFailures)
+internal sealed class NewIndexes(Declarations declarations, MachineState state)
 {
+    private readonly int _version = state.Clock.Version + 1;
+
     // Ordered by name, because the programs of two replicas may declare their fields in different orders.
     private IEnumerable<ITable> Tables => declarations.Tables
-        .Where(declared => declared.Since < version && declared.Table.Indexes.Any(IsNew))
+        .Where(declared => declared.Since < _version && declared.Table.Indexes.Any(IsNew))
         .Select(declared => declared.Table)
         .OrderBy(table => table.Name, StringComparer.Ordinal);
 
@@ -23,7 +25,7 @@ internal sealed class NewIndexes(Declarations declarations, int version, EntrySt
         {
             foreach (var key in ChangedKeysOf(table))
             {
-                var (before, after) = (store.Entries.TryGet(key, out var stored) ? stored.ToArray() : null, state.Find(key));
+                var (before, after) = (state.Store.Entries.TryGet(key, out var stored) ? stored.ToArray() : null, state.Tables.Find(key));
                 // Another replica's program may skip a write that changes nothing.
                 if (before.AsSpan().SequenceEqual(after))
                     continue;
@@ -33,15 +35,15 @@ internal sealed class NewIndexes(Declarations declarations, int version, EntrySt
         }
 
         if (growth > 0)
-            new RowWalk(store, state).Extend(growth);
+            new RowWalk(state.Store, state.Tables).Extend(growth);
     }
 
-    private bool IsNew(StoredIndex index) => index.Declaration.Since == version;
+    private bool IsNew(StoredIndex index) => index.Declaration.Since == _version;
 
     private List<byte[]> ChangedKeysOf(ITable table)
     {
         var keys = new List<byte[]>();
-        using var change = state.OpenChanges()!;
+        using var change = state.Tables.OpenChanges()!;
         for (change.Seek(table.Prefix, table.CountKey); change.IsValid; change.Next())
             keys.Add(change.Key.ToArray());
         return keys;
@@ -49,20 +51,20 @@ internal sealed class NewIndexes(Declarations declarations, int version, EntrySt
 
     private void Update(ITable table, byte[] key, byte[]? before, byte[]? after)
     {
-        var (old, row) = (table.ReadableRowIn(version, before), table.ReadableRowIn(version, after));
+        var (old, row) = (table.ReadableRowIn(_version, before), table.ReadableRowIn(_version, after));
         Note(UnmigratedRows.Read, UnmigratedRows.IsUnreadable(after, row));
         foreach (var index in table.Indexes.Where(IsNew))
         {
-            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row, out var isLeftOut).WriteTo(state);
+            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row, out var isLeftOut).WriteTo(state.Tables);
             Note(UnmigratedRows.StepOf(index), isLeftOut);
         }
 
         void Note(string step, bool hasFailed)
         {
-            if (listsFailures && hasFailed)
-                new UnmigratedRows(state, version).Add(key, step);
-            else if (listsFailures && before is not null)
-                new UnmigratedRows(state, version).Remove(key, step);
+            if (hasFailed)
+                state.Format.SkippedRowsOf(_version)?.Add(key, step);
+            else if (before is not null)
+                state.Format.SkippedRowsOf(_version)?.Remove(key, step);
         }
     }
 }

@@ -1,0 +1,93 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+
+namespace HotStuff.Typed;
+
+/// <summary>Runs the service's method for a command, timer or query. Its writes are committed only if it succeeds.</summary>
+internal sealed class HandlerRunner(
+    IServiceRules rules, Declarations declarations, MachineState state, ChangeWriter changes, RuleFailures failures)
+{
+    /// <summary>A response is stored twice: under its request id, and in the journal.</summary>
+    public const int MaxResponseBytes = 1024 * 1024;
+
+    // A call and its response share one journal entry.
+    private const int MaxCallBytes = 8 * 1024 * 1024;
+
+    /// <summary>Null if the active rules do not understand the call.</summary>
+    public ParsedRequest? TryParse(ReadOnlySpan<byte> call, bool isQuery)
+    {
+        if (call.Length > MaxCallBytes || declarations.Find(Envelope.NameOf(call), isQuery, state.Version) is not { } handler)
+            return null;
+        try
+        {
+            var record = JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request);
+            return record is not null && record.GetType() == handler.Request ? new ParsedRequest(handler, record) : null;
+        }
+        catch (Exception exception) when (isQuery || !RuleFailures.IsOfMachine(exception))
+        {
+            // A record's constructor may throw anything.
+            return null;
+        }
+    }
+
+    public byte[] Run(ReadOnlySpan<byte> call, ParsedRequest? request, ChangeCause cause)
+    {
+        state.LastRun = default;
+        if (request is not var (handler, record))
+            return [(byte)AnswerKind.NotUnderstood];
+        if (cause != ChangeCause.Timer && state.Version >= handler.TimerOnlySince)
+            return Envelope.Answer(AnswerKind.Denied, "only a timer may run this command");
+
+        var before = state.Clock;
+        using var scope = new TableScope(state.Tables, isCommand: !handler.IsQuery);
+        var answer = Invoke(handler, record);
+        if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota(Allowance.Quota))
+            answer = state.Format.Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
+        if (answer[0] == (byte)AnswerKind.Answer && state.Tables.HasChanges)
+            changes.CommitChange(cause, call, answer.AsSpan(1));
+        else
+            state.Clock = before;
+        return answer;
+    }
+
+    private byte[] Invoke(Handler handler, object record)
+    {
+        try
+        {
+            if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
+                return Envelope.Answer(AnswerKind.Denied, denial);
+            var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(state.JsonRules).Answer, state.Format.Text);
+            return handler.IsQuery || answer.Length <= MaxResponseBytes
+                ? [(byte)AnswerKind.Answer, .. answer]
+                : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
+        }
+        catch (RuleRefusal refusal)
+        {
+            return state.Format.Refused(refusal.Message, refusal.Detail);
+        }
+        catch (DuplicateKeyException duplicate)
+        {
+            return state.Format.Refused(DuplicateKeyException.Code, duplicate.Message);
+        }
+        catch (ArgumentException mistake) when (state.Format.BlamesCallerFor(mistake))
+        {
+            return Envelope.Answer(AnswerKind.NotUnderstood, mistake.Message);
+        }
+        catch (Exception exception) when (handler.IsQuery || !RuleFailures.IsOfMachine(exception))
+        {
+            state.Store.Entries.ThrowIfFailed();
+            failures.AddRequest(handler.Request.Name, exception);
+            return [(byte)AnswerKind.Failed];
+        }
+    }
+}
+
+/// <summary>A command or query that the active rules understand.</summary>
+internal readonly record struct ParsedRequest(Handler Handler, object Record);
+
+/// <summary>The rules reject a request.</summary>
+[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "It never leaves the state machine.")]
+internal sealed class RuleRefusal(string code) : Exception(code)
+{
+    public string? Detail { get; init; }
+}

@@ -1,0 +1,122 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed;
+
+/// <summary>The state of a typed service as the running request sees it.</summary>
+internal sealed class MachineState
+{
+    private readonly TypedFormats _formats;
+    private Clock _clock;
+    private CommandContext _context;
+    private int _ids;
+
+    public MachineState(IServiceRules rules)
+    {
+        Tables = new CommandStore(Store);
+        _formats = new TypedFormats(this, rules);
+    }
+
+    /// <summary>The committed entries.</summary>
+    public EntryStore Store { get; } = new(
+        KeyValueFormat.Instance, [0, (byte)OwnEntry.UnnamedResponse], [0, (byte)OwnEntry.NamedResponse], [0, (byte)OwnEntry.Change]);
+
+    /// <summary>The entries with the request's own writes, which can be rolled back.</summary>
+    public CommandStore Tables { get; }
+
+    public LossyWrites Writes { get; } = new();
+
+    public DueWork Due { get; } = new();
+
+    /// <summary>A copy of the stored counters, read at the start of each request.</summary>
+    public ref Clock Clock => ref _clock;
+
+    /// <summary>The context of the last ordered request.</summary>
+    public ref readonly CommandContext Context => ref _context;
+
+    public FormatRules Format => FormatRulesOf(_clock.Format);
+
+    public int Version => Math.Max(1, _clock.Version);
+
+    public bool IsMigrating => _clock.Phase == VersionPhase.Migrating;
+
+    /// <summary>The last version whose start is complete.</summary>
+    public int VersionBegun => IsMigrating ? _clock.Version - 1 : _clock.Version;
+
+    public JsonRules JsonRules => Format.JsonIn(Version);
+
+    public ClientGrant? Caller { get; private set; }
+
+    public EpochOwners Owners { get; private set; } = EpochOwners.None;
+
+    /// <summary>Whether the request is in a block.</summary>
+    public bool IsOrdered { get; private set; }
+
+    public bool HasReadNow { get; private set; }
+
+    /// <summary>What the last request or timer did, which its response does not show. Not replicated.</summary>
+    public (bool WasRepeated, long? Change) LastRun { get; set; }
+
+    public FormatRules FormatRulesOf(int format) => _formats[format];
+
+    /// <summary>Prepares for a query that is not in a block.</summary>
+    public void BeginRead(ClientGrant? caller, EpochOwners? owners)
+    {
+        _clock = Clock.Read(Store);
+        Caller = caller;
+        Owners = owners ?? EpochOwners.None;
+        IsOrdered = HasReadNow = false;
+    }
+
+    /// <summary>Advances to the block's time and format. There is no caller yet, because timers and migrations come first.</summary>
+    public void BeginCommand(in CommandContext context)
+    {
+        BeginRead(caller: null, context.EpochOwners);
+        _context = context;
+        _ids = 0;
+        IsOrdered = true;
+        var time = Math.Max(_clock.Time, context.Time?.ToUnixTimeMilliseconds() ?? 0);
+        Journal.LetTimePass(ref _clock, time - _clock.Time);
+        _clock.Time = time;
+        TypedFormats.Raise(ref _clock, context.TypedFormat);
+    }
+
+    public void AdmitCaller()
+    {
+        Caller = _context.Grant;
+        Store.ChargeCaller(_context);
+        LastRun = default;
+    }
+
+    public void EndCommand()
+    {
+        _clock.Write(Store);
+        Due.Publish(_clock.NextTimer, VersionBegun);
+    }
+
+    public DateTimeOffset ReadNow()
+    {
+        HasReadNow = true;
+        return DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);
+    }
+
+    public Guid NewId()
+    {
+        RequireCommand();
+        Span<byte> seed = stackalloc byte[Digest.Size + 4];
+        _context.FillRandom(seed[..Digest.Size]);
+        BinaryPrimitives.WriteInt32BigEndian(seed[Digest.Size..], _ids++);
+        SHA256.HashData(seed, seed);
+        // Version 8 and the variant of RFC 9562.
+        seed[6] = (byte)((seed[6] & 0x0f) | 0x80);
+        seed[8] = (byte)((seed[8] & 0x3f) | 0x80);
+        return new Guid(seed[..16], bigEndian: true);
+    }
+
+    public void RequireCommand()
+    {
+        if (!Tables.IsCommand)
+            throw new InvalidOperationException("Only a command can make identifiers and set timers.");
+    }
+}

@@ -1,0 +1,74 @@
+namespace HotStuff.Typed;
+
+/// <summary>The timers: commands that are stored in the order of their due times.</summary>
+internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, TypedViews views, RequestLabels labels)
+{
+    private const int MaxCallBytes = HandlerRunner.MaxResponseBytes;
+
+    /// <summary>Returns the due time, in Unix milliseconds.</summary>
+    public long Add(DateTimeOffset at, object command)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        state.RequireCommand();
+        var call = Encode(command);
+        ref var clock = ref state.Clock;
+        // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.
+        var due = Math.Max(clock.Time + 1, at.ToUnixTimeMilliseconds() + (at.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0));
+        state.Tables.Put(OwnKeys.Of(OwnEntry.Timer, due, OwnKeys.BytesOf(++clock.Timers)), call);
+        clock.NextTimer = Math.Min(clock.NextTimer, due);
+        return due;
+    }
+
+    public TimerId AddCancelable(DateTimeOffset at, object command)
+    {
+        // The due time is rounded up to a millisecond, and must still fit into a DateTimeOffset.
+        var latest = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+        return new(DateTimeOffset.FromUnixTimeMilliseconds(Add(at < latest ? at : latest, command)), state.Clock.Timers);
+    }
+
+    public bool Cancel(TimerId timer)
+    {
+        ArgumentNullException.ThrowIfNull(timer);
+        state.RequireCommand();
+        var key = OwnKeys.Of(timer);
+        if (!state.Tables.Contains(key))
+            return false;
+        state.Tables.Delete(key);
+        return true;
+    }
+
+    public void RunDue()
+    {
+        if (state.Clock.NextTimer > state.Clock.Time || state.IsMigrating)
+            return;
+        var (key, due) = OwnKeys.FirstFrom(state.Store, OwnKeys.Of(OwnEntry.Timer, state.Clock.NextTimer));
+        for (; due <= state.Clock.Time; (key, due) = OwnKeys.FirstFrom(state.Store, key!))
+            Run(key!);
+        state.Clock.NextTimer = due;
+    }
+
+    private void Run(byte[] key)
+    {
+        state.Store.Entries.TryGet(key, out var stored);
+        var call = stored.ToArray();
+        // A timer is never refused. Otherwise a member could fill its quota to cancel a timer on which others rely.
+        state.Store.Ledger?.ChargeCreatorOf(key);
+        state.Store.DeleteCharged(key);
+        var result = handlers.Run(call, handlers.TryParse(call, isQuery: false), ChangeCause.Timer);
+        views.ReportOwn(ChangeCause.Timer, state.Context, call, result);
+        labels.ReportTimer(call, result);
+    }
+
+    private byte[] Encode(object command)
+    {
+        var replacements = Utf8TextEncoder.Replacements;
+        var call = Envelope.Call(command, state.Version, state.Format.Text);
+        var hasInvalidText = Utf8TextEncoder.Replacements != replacements;
+        if (call.Length > MaxCallBytes)
+            throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxCallBytes}.");
+        state.Format.CheckWrite(command, Envelope.JsonOf(call), StoredType.Of(command.GetType(), state.JsonRules), hasInvalidText);
+        if (handlers.TryParse(call, isQuery: false) is null)
+            throw new InvalidOperationException($"Version {state.Version} has no method Apply({command.GetType().Name}) that reads it.");
+        return call;
+    }
+}
