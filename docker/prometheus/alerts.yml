@@ -212,3 +212,11 @@ groups:
         annotations:
           summary: The member {{ $labels.member }} uses {{ $value | humanizePercentage }} of its room for stored responses.
           manual: docs/operate/request-identifiers.md#when-a-share-fills-up
+
+      - alert: HotStuffTableOperations
+        expr: max by (job, name) (hotstuff_table_operations_peak / ignoring (name) group_left hotstuff_table_operations_limit) > 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A request {{ $labels.name }} has used {{ $value | humanizePercentage }} of its budget of table operations.
+          manual: docs/build/tables-and-timers.md#limit-the-work-of-a-request

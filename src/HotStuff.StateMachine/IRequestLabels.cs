@@ -25,6 +25,8 @@ internal interface IRequestLabels
 
     IReadOnlyList<string> Names { get; }
 
+    OperationPeaks Operations { get; }
+
     /// <summary>Called with the index of the name and the outcome after each timer, which is no client's request.</summary>
     Action<int, RequestOutcome>? TimerRan { get; set; }
 

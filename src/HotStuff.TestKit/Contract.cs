@@ -69,6 +69,8 @@ public static class Contract
     {
         if (machine.MaxStoredResponseBytesIn(version) is var limit and not TypedStateMachine.DefaultMaxStoredResponseBytes)
             yield return $"limit of stored responses: {Text(limit)}";
+        if (machine.MaxTableOperationsIn(version) is var budget and not OperationBudget.Unlimited)
+            yield return $"limit of table operations: {Text(budget)}";
         var declared = machine.Declarations;
         foreach (var handler in declared.Handlers.Where(handler => handler.Since <= version))
         {

@@ -37,6 +37,7 @@ public abstract class TypedStateMachine
         Declarations = new Declarations(this);
         _views = new TypedViews(this, State.Store);
         _labels = new RequestLabels(GetType().Name, Declarations);
+        State.Budget.Counted = (name, operations, budget) => _labels.ReportOperations(name, operations, budget, State.Clock.Time);
         _changes = new ChangeWriter(Declarations, State);
         _feed = new FeedPages(this, State);
         var handlers = new HandlerRunner(this, Declarations, State, _changes, Failures);
@@ -107,6 +108,18 @@ public abstract class TypedStateMachine
     /// </summary>
     /// <param name="version">The version of the rules.</param>
     public virtual long MaxStoredResponseBytesIn(int version) => DefaultMaxStoredResponseBytes;
+
+    /// <summary>
+    /// The table operations that one command, timer or query may make; by default there is no limit. A request that needs more gets
+    /// <see cref="RefusalKind.Failed"/> on all replicas, and changes nothing. The budget is part of the rules, so the value for a version
+    /// that has been active must never change.
+    /// </summary>
+    /// <remarks>
+    /// Each row that is read or written counts as one operation, and each full KiB of it as one more. Migrations and <see cref="Begin"/>
+    /// have no limit.
+    /// </remarks>
+    /// <param name="version">The version of the rules.</param>
+    public virtual long MaxTableOperationsIn(int version) => OperationBudget.Unlimited;
 
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
         result.Write(_commands.Apply(context, command));

@@ -501,3 +501,18 @@ tests:
         eval_time: 14m
         exp_samples:
           - { labels: '{alertname="HotStuffResponseQuota", member="alpha"}', value: 1 }
+
+  - name: a scan of a growing table nears its budget
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_table_operations_limit{job="hotstuff", replica="r0"}', values: 1000x10 }
+      - { series: 'hotstuff_table_operations_peak{job="hotstuff", replica="r0", name="Pay"}', values: 4x10 }
+      - { series: 'hotstuff_table_operations_peak{job="hotstuff", replica="r0", name="Total"}', values: 400+20x10 }
+    promql_expr_test:
+      - expr: 'count by (name) (ALERTS{alertname="HotStuffTableOperations", alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: []
+      - expr: 'count by (name) (ALERTS{alertname="HotStuffTableOperations", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{name="Total"}', value: 1 }

@@ -19,6 +19,8 @@ MAY_BE_MISSING = {
     "hotstuff_expiry_timestamp_seconds",
     "hotstuff_requests_total",
     "hotstuff_request_time_seconds_total",
+    "hotstuff_table_operations_limit",
+    "hotstuff_table_operations_peak",
 }
 
 failures = 0

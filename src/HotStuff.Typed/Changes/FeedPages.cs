@@ -12,7 +12,7 @@ internal sealed class FeedPages(IServiceRules rules, MachineState state) : IChan
     {
         state.BeginRead(grant, grant.EpochOwners);
         using var scope = new TableScope(state.Tables, isCommand: false);
-        return state.IsMigrating || rules.ChangeFilterFor(grant) is not null;
+        return state.IsMigrating || FilterFor(grant) is not null;
     }
 
     public Height? WriteNextPage(ReadOnlySpan<byte> topic, Height after, ClientGrant? grant, IBufferWriter<byte> page)
@@ -29,6 +29,12 @@ internal sealed class FeedPages(IServiceRules rules, MachineState state) : IChan
     public void Write(PageRequest request, IBufferWriter<byte> page)
     {
         using var scope = new TableScope(state.Tables, isCommand: false);
-        Journal.WritePage(state.Store, state.Clock, request, state.Caller is { } grant ? rules.ChangeFilterFor(grant) : null, page);
+        Journal.WritePage(state.Store, state.Clock, request, state.Caller is { } grant ? FilterFor(grant) : null, page);
     }
+
+    /// <summary>Each change has its own budget, because a subscriber cannot choose how many changes a page has.</summary>
+    public Func<long, byte[], byte[]>? FilterFor(ClientGrant grant) =>
+        state.Budget.Run(RequestLabels.ChangesName, () => rules.ChangeFilterFor(grant)) is { } filter
+            ? (number, stored) => state.Budget.Run(RequestLabels.ChangesName, () => filter.Apply(number, stored))
+            : null;
 }

@@ -57,7 +57,8 @@ internal static class Journal
     /// <summary>
     /// Writes a page of results: the response kind, whether more changes follow (1), and each change's number (8), length (4) and bytes.
     /// </summary>
-    public static void WritePage(EntryStore store, in Clock clock, PageRequest request, ChangeFilter? filter, IBufferWriter<byte> page)
+    public static void WritePage(
+        EntryStore store, in Clock clock, PageRequest request, Func<long, byte[], byte[]>? filter, IBufferWriter<byte> page)
     {
         if (request is { After: PageRequest.Last, History: not null })
             request = new PageRequest(Math.Max(0, LastBelow(store, clock, request.From) - 1), 0, request.From - 1);
@@ -76,7 +77,7 @@ internal static class Journal
         {
             read += 8 + 4 + change.Length;
             if (filter is not null)
-                change = filter.Apply(number, change.ToArray());
+                change = filter(number, change.ToArray());
             var writer = new CanonicalWriter(changes.GetSpan(8 + 4));
             writer.Int64(number);
             writer.Int32(change.Length);

@@ -54,12 +54,7 @@ internal sealed class HandlerRunner(
     {
         try
         {
-            if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
-                return Envelope.Answer(AnswerKind.Denied, denial);
-            var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(state.JsonRules).Answer, state.Format.Text);
-            return handler.IsQuery || answer.Length <= MaxResponseBytes
-                ? [(byte)AnswerKind.Answer, .. answer]
-                : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
+            return state.Budget.Run(handler.Request.Name, () => Answer(handler, record));
         }
         catch (RuleRefusal refusal)
         {
@@ -77,8 +72,18 @@ internal sealed class HandlerRunner(
         {
             state.Store.Entries.ThrowIfFailed();
             failures.AddRequest(handler.Request.Name, exception);
-            return [(byte)AnswerKind.Failed];
+            return Envelope.Answer(AnswerKind.Failed, exception is BudgetExceededException ? exception.Message : "");
         }
+    }
+
+    private byte[] Answer(Handler handler, object record)
+    {
+        if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
+            return Envelope.Answer(AnswerKind.Denied, denial);
+        var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(state.JsonRules).Answer, state.Format.Text);
+        return handler.IsQuery || answer.Length <= MaxResponseBytes
+            ? [(byte)AnswerKind.Answer, .. answer]
+            : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
     }
 }
 

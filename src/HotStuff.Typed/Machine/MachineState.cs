@@ -15,6 +15,7 @@ internal sealed class MachineState
     public MachineState(IServiceRules rules)
     {
         Tables = new CommandStore(Store);
+        Budget = new OperationBudget(rules, this);
         _formats = new TypedFormats(this, rules);
     }
 
@@ -24,6 +25,8 @@ internal sealed class MachineState
 
     /// <summary>The entries with the request's own writes, which can be rolled back.</summary>
     public CommandStore Tables { get; }
+
+    public OperationBudget Budget { get; }
 
     public LossyWrites Writes { get; } = new();
 

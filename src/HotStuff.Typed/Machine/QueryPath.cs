@@ -66,12 +66,15 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
         var request = query.Kind == RequestKind.Changes ? new ReadChanges()
             : query.Kind == RequestKind.Query ? handlers.TryParse(query.Body, isQuery: true)?.Record
             : null;
+        if (request is null)
+            return null;
+        var name = request is ReadChanges ? RequestLabels.ChangesName : request.GetType().Name;
         using var scope = new TableScope(state.Tables, isCommand: false);
         try
         {
-            if (request is ReadChanges && grant.Scope.Length > 0 && rules.ChangeFilterFor(grant) is null)
+            if (request is ReadChanges && grant.Scope.Length > 0 && feed.FilterFor(grant) is null)
                 return $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}";
-            return request is null ? null : rules.WhyDenied(grant, request);
+            return state.Budget.Run(name, () => rules.WhyDenied(grant, request));
         }
         catch (RuleRefusal refusal)
         {

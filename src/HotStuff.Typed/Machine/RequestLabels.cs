@@ -5,6 +5,8 @@ namespace HotStuff.Typed;
 /// <summary>Labels requests with the names of the declared commands and queries.</summary>
 internal sealed class RequestLabels : IRequestLabels
 {
+    public const string ChangesName = "(changes)";
+
     private const int Unknown = 0;
     private const int Tick = 1;
     private const int Changes = 2;
@@ -17,14 +19,17 @@ internal sealed class RequestLabels : IRequestLabels
         Service = service;
         var declared = declarations.Handlers.Select(handler => handler.Request.Name).Order(StringComparer.Ordinal);
         // No record can have a name in parentheses.
-        Names = ["(unknown)", "(tick)", "(changes)", "(owners)", .. declared];
+        Names = ["(unknown)", "(tick)", ChangesName, "(owners)", .. declared];
         _indexes = Names.Index().Skip(Owners + 1).ToDictionary(name => name.Item, name => name.Index, StringComparer.Ordinal)
             .GetAlternateLookup<ReadOnlySpan<char>>();
+        Operations = new OperationPeaks(Names.Count);
     }
 
     public string Service { get; }
 
     public IReadOnlyList<string> Names { get; }
+
+    public OperationPeaks Operations { get; }
 
     public Action<int, RequestOutcome>? TimerRan { get; set; }
 
@@ -51,6 +56,9 @@ internal sealed class RequestLabels : IRequestLabels
     };
 
     public void ReportTimer(ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer) => TimerRan?.Invoke(IndexOfCall(call), OutcomeOf(answer));
+
+    public void ReportOperations(string name, long operations, long budget, long time) => Operations.Add(
+        name == ChangesName ? Changes : _indexes.Dictionary[name], operations, budget == OperationBudget.Unlimited ? null : budget, time);
 
     private int IndexOfCall(ReadOnlySpan<byte> call)
     {

@@ -11,6 +11,7 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
         ArgumentNullException.ThrowIfNull(command);
         state.RequireCommand();
         var call = Encode(command);
+        state.Budget.Spend(Envelope.JsonOf(call).Length);
         ref var clock = ref state.Clock;
         // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.
         var due = Math.Max(clock.Time + 1, at.ToUnixTimeMilliseconds() + (at.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0));
@@ -30,6 +31,7 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
     {
         ArgumentNullException.ThrowIfNull(timer);
         state.RequireCommand();
+        state.Budget.Spend();
         var key = OwnKeys.Of(timer);
         if (!state.Tables.Contains(key))
             return false;

@@ -58,13 +58,13 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     }
 
     /// <summary>The number of rows. The count is stored, so reading it takes no scan.</summary>
-    public int Count => State.Find(_countKey) is { } count ? checked((int)BinaryPrimitives.ReadInt64BigEndian(count)) : 0;
+    public int Count => Read(_countKey) is { } count ? checked((int)BinaryPrimitives.ReadInt64BigEndian(count)) : 0;
 
     /// <inheritdoc/>
-    public IEnumerable<TKey> Keys => State.Scan(_prefix, _countKey).Select(entry => KeyOf(entry.Key));
+    public IEnumerable<TKey> Keys => Entries.Select(entry => KeyOf(entry.Key));
 
     /// <inheritdoc/>
-    public IEnumerable<TRow> Values => State.Scan(_prefix, _countKey).Select(entry => RowOf(entry.Value));
+    public IEnumerable<TRow> Values => Entries.Select(entry => RowOf(entry.Value));
 
     string ITable.Name => _name;
 
@@ -82,6 +82,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private CommandStore State => Owner.Version >= _since
         ? Owner.Tables
         : throw new InvalidOperationException($"The table {_name} has [Since({_since})]: use it only if Version >= {_since}.");
+
+    private IEnumerable<KeyValuePair<byte[], byte[]>> Entries => Owner.Budget.SpendOn(State.Scan(_prefix, _countKey));
 
     private JsonTypeInfo<TRow> Json
     {
@@ -104,6 +106,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             object? boxed = value;
             var replacements = Utf8TextEncoder.Replacements;
             var row = TypedJson.Write(boxed, Json, Owner.Format.Text);
+            Owner.Budget.Spend(row.Length);
             Owner.Format.CheckWrite(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
             Owner.Format.CheckKey(_name, bytes);
@@ -117,12 +120,12 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     }
 
     /// <inheritdoc/>
-    public bool ContainsKey(TKey key) => State.Contains(BytesOf(key));
+    public bool ContainsKey(TKey key) => Exists(BytesOf(key));
 
     /// <inheritdoc/>
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TRow value)
     {
-        var row = State.Find(BytesOf(key));
+        var row = Read(BytesOf(key));
         value = row is null ? default : RowOf(row);
         return row is not null;
     }
@@ -131,7 +134,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     public bool Remove(TKey key)
     {
         var bytes = BytesOf(key);
-        if (!State.Contains(bytes))
+        if (!Exists(bytes))
             return false;
         var updates = PlanIndexes(bytes, json: null);
         State.Delete(bytes);
@@ -152,7 +155,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     /// <summary>All rows in key order, as a range that can be narrowed, reversed and read in pages.</summary>
     public TableRange<TKey, TKey, TRow> ByKey() =>
-        new(State, _keys, EntryRange.Of(_prefix), entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));
+        new(State, Owner.Budget, _keys, EntryRange.Of(_prefix), entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));
 
     /// <summary>The rows in one of the table's indexes, as a range that can be narrowed, reversed and read in pages.</summary>
     /// <exception cref="ArgumentException">The index was not passed to the table's constructor.</exception>
@@ -165,7 +168,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             ?? throw new ArgumentException($"The index {declared.Name} was not passed to the table {_name}.", nameof(index));
         if (!IsActive(stored))
             throw new InvalidOperationException($"Use the index {declared.Name} of the table {_name} only if Version >= {declared.Since}.");
-        return new(State, stored.KeyFormat, EntryRange.Of(stored.Prefix), entry => RowAt(stored, entry.Key));
+        return new(State, Owner.Budget, stored.KeyFormat, EntryRange.Of(stored.Prefix), entry => RowAt(stored, entry.Key));
     }
 
     /// <summary>Declares a migration for <see cref="TypedStateMachine.MigrationsTo"/>, which visits all rows in key order.</summary>
@@ -207,6 +210,19 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return _key.WrittenSpan;
     }
 
+    private byte[]? Read(ReadOnlySpan<byte> key)
+    {
+        var value = State.Find(key);
+        Owner.Budget.Spend(value?.Length ?? 0);
+        return value;
+    }
+
+    private bool Exists(ReadOnlySpan<byte> key)
+    {
+        Owner.Budget.Spend();
+        return State.Contains(key);
+    }
+
     private TKey KeyOf(byte[] bytes)
     {
         ReadOnlySpan<byte> rest = bytes.AsSpan(_prefix.Length);
@@ -231,7 +247,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private KeyValuePair<TKey, TRow> RowAt(StoredIndex index, byte[] entry)
     {
         byte[] key = [.. _prefix, .. index.RowKeyOf(entry)];
-        var json = State.Find(key) ?? throw new InvalidOperationException(
+        var json = Read(key) ?? throw new InvalidOperationException(
             $"The index {index.Declaration.Name} lists a row that the table {_name} lacks. Has the function of its key changed?");
         return KeyValuePair.Create(KeyOf(key), RowOf(json));
     }
@@ -249,6 +265,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         (JsonRules Rules, object? Before, object? After) read = default;
         for (var i = 0; i < active.Length; i++)
         {
+            Owner.Budget.Spend();
             if (TypedFormats.JsonRulesOfIndex(Owner, Math.Max(_since, active[i].Declaration.Since)) is var rules && rules != read.Rules)
             {
                 var type = rules == Owner.JsonRules ? Json : JsonIn(rules);

@@ -20,14 +20,17 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     private const int MaxPageSize = 1000;
 
     private readonly CommandStore _store;
+    private readonly OperationBudget _budget;
     private readonly KeyFormat _order;
     private readonly EntryRange _entries;
     private readonly Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> _read;
 
     internal TableRange(
-        CommandStore store, KeyFormat order, EntryRange entries, Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> read)
+        CommandStore store, OperationBudget budget, KeyFormat order, EntryRange entries,
+        Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> read)
     {
         _store = store;
+        _budget = budget;
         _order = order;
         _entries = entries;
         _read = read;
@@ -66,18 +69,18 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
             throw new CallerMistakeException(FormattableString.Invariant($"the page size is {size}; allowed: 1 to {MaxPageSize}"));
         var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(cursor);
         // One more entry tells whether there is a next page.
-        var entries = rest.Scan(_store).Take(size + 1).ToList();
+        var entries = _budget.SpendOn(rest.Scan(_store)).Take(size + 1).ToList();
         var rows = entries.Take(size).Select(_read).ToList();
         var next = entries.Count > size ? _entries.CursorAt(entries[size - 1].Key) : null;
         return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], next);
     }
 
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => _entries.Scan(_store).Select(_read).GetEnumerator();
+    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => _budget.SpendOn(_entries.Scan(_store)).Select(_read).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_store, _order, entries, _read);
+    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_store, _budget, _order, entries, _read);
 
     private byte[] BytesOf(TOrder key)
     {

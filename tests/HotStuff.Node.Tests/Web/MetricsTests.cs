@@ -103,6 +103,8 @@ public sealed partial class MetricsTests
         Assert.Equal(20 * 10, lines.Count(line => line.StartsWith("hotstuff_requests_total{name=", StringComparison.Ordinal)));
         Assert.Contains("hotstuff_requests_total{name=\"Pay19\",outcome=\"noRoom\",replica=\"r1\"} 1", lines);
         Assert.Contains("hotstuff_request_time_seconds_total{name=\"Pay19\",replica=\"r1\"} 0.25", lines);
+        Assert.Contains("hotstuff_table_operations_peak{name=\"Pay19\",replica=\"r1\"} 70", lines);
+        Assert.Contains("hotstuff_table_operations_limit{replica=\"r1\"} 100", lines);
     }
 
     [Fact]

@@ -71,10 +71,19 @@ internal static class SampleNode
     {
         public string Service => "Ledger";
 
+        public OperationPeaks Operations { get; } = PeaksOf(Names.Count);
+
         public Action<int, RequestOutcome>? TimerRan { get; set; }
 
         public int IndexOf(ReadOnlySpan<byte> request) => throw new NotSupportedException();
 
         public RequestOutcome OutcomeOf(ReadOnlySpan<byte> result) => throw new NotSupportedException();
+
+        private static OperationPeaks PeaksOf(int names)
+        {
+            var peaks = new OperationPeaks(names);
+            peaks.Add(names - 1, operations: 70, budget: 100, unixMilliseconds: 0);
+            return peaks;
+        }
     }
 }

@@ -22,7 +22,7 @@ internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
             : instrument is Histogram<double> or Histogram<int> ? null
             : instrument.Name is NodeMetrics.ValidatorWorking or NodeMetrics.ValidatorSlow
                 ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
-            : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime
+            : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime or NodeMetrics.TableOperations
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics?.RequestSeries ?? 0) }
             : instrument.Name is NodeMetrics.StorageUsed or NodeMetrics.HistoryUsed
                 or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit

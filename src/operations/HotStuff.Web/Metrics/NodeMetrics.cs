@@ -15,6 +15,7 @@ internal sealed class NodeMetrics : IDisposable
 {
     public const string Requests = "hotstuff.requests";
     public const string RequestTime = "hotstuff.request_time";
+    public const string TableOperations = "hotstuff.table_operations_peak";
     public const string ValidatorWorking = "hotstuff.validator_working";
     public const string ValidatorSlow = "hotstuff.validator_slow";
     public const string StorageUsed = "hotstuff.storage_used";
@@ -197,6 +198,16 @@ internal sealed class NodeMetrics : IDisposable
             () => ByName<double>((requests, name, label) => [new(requests.TimeOf(name).TotalSeconds, _replica, label)]),
             "s",
             "Time that the state machine spent on requests, by name");
+        _meter.CreateObservableGauge(
+            TableOperations,
+            () => ByName<long>((requests, name, label) => [new(requests.Labels.Operations.Of(name), _replica, label)]),
+            "{operation}",
+            "Most table operations of one request in the last one to two hours of block time, by name");
+        _meter.CreateObservableGauge(
+            "hotstuff.table_operations_limit",
+            () => counters.Requests?.Labels.Operations.Budget is { } budget ? (Measurement<long>[])[new(budget, _replica)] : [],
+            "{operation}",
+            "Table operations that the active rules allow each request");
 
         IEnumerable<Measurement<T>> ByName<T>(Func<RequestCounters, int, KeyValuePair<string, object?>, IEnumerable<Measurement<T>>> read)
             where T : struct => counters.Requests is { } requests

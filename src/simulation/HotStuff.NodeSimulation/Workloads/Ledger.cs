@@ -11,6 +11,8 @@ namespace HotStuff.NodeSimulation;
 /// </summary>
 internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedStateMachine
 {
+    private const int Budget = 5000;
+
     private static readonly TableIndex<int?, Posting> ByAccount = new("by-account", posting => posting.Account);
 
     private static readonly TableIndex<string, Voucher> ByCode = new("by-code", voucher => voucher.Code, unique: true);
@@ -52,6 +54,8 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
     internal override int StepBytes => 2048;
 
     protected Table<long, Posting> Postings => _postings;
+
+    public override long MaxTableOperationsIn(int version) => Budget;
 
     public List<Posting> ReadPostings()
     {
@@ -118,10 +122,10 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
         return posting;
     }
 
-    /// <summary>A command with a bug. Its posting must be rolled back.</summary>
+    /// <summary>A command that overflows a number, or its budget. Its posting must be rolled back.</summary>
     public Posting Apply(Overflow overflow) => Post(Kind.Deposit, overflow.Id, account: 0, amount: 0) with
     {
-        Amount = checked(long.MaxValue + overflow.Id),
+        Amount = overflow.Id % 2 == 0 ? checked(long.MaxValue + overflow.Id) : Enumerable.Repeat(0L, Budget).Count(_queue.ContainsKey),
     };
 
     public Statement Query(GetStatement query) => new(
