@@ -20,6 +20,6 @@ public sealed class RecordedRunTests
     [Theory]
     [MemberData(nameof(Formats))]
     public void Random_requests_have_the_recorded_results_and_states_in_each_format_and_across_each_move(string formats) => Assert.All(
-        Runs.Where(run => run[0] == formats),
+        Runs.Where(run => run[0] == formats).Take(TestDepth.Of(5)),
         run => Assert.Equal(run[2], new RecordedRun(int.Parse(run[1], CultureInfo.InvariantCulture)).Through(formats)));
 }
