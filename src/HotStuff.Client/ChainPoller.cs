@@ -46,7 +46,7 @@ public sealed class ChainPoller(IHotStuffClient client)
         {
             if (await subscription.NextAsync(cancellation) is { } pushed)
             {
-                IHostedClient.RuntimeOf(client).Reached(RarePath.PagePushed);
+                ClientCapabilities.Of(client).Runtime.Reached(RarePath.PagePushed);
                 (UpTo, Reached, IsPushed) = (pushed.Height, Reached > pushed.Height ? Reached : pushed.Height, true);
                 return pushed.Result;
             }
@@ -86,21 +86,20 @@ public sealed class ChainPoller(IHotStuffClient client)
             Reached = null;
             _status = null;
             _subscription = null;
-            await Task.Delay(pause, IHostedClient.RuntimeOf(client).Time, cancellation);
+            await Task.Delay(pause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
         }
     }
 
     /// <summary>Replicas that decline are not asked again with every query.</summary>
     private void Subscribe(bool isRenewal)
     {
-        if (Topic is null || client is not IHostedClient { Runtime.Time: var time } hosted
-            || (!isRenewal && _subscribedAt is { } last && time.GetElapsedTime(last) < Frame.SubscriptionLifetime / 2))
-        {
+        var capabilities = ClientCapabilities.Of(client);
+        var time = capabilities.Runtime.Time;
+        if (Topic is null || (!isRenewal && _subscribedAt is { } last && time.GetElapsedTime(last) < Frame.SubscriptionLifetime / 2))
             return;
-        }
 
         _subscribedAt = time.GetTimestamp();
-        _subscription = hosted.TrySubscribe(Topic, UpTo);
+        _subscription = capabilities.TrySubscribe(Topic, UpTo);
     }
 
     private async Task<Height> NextHeightAsync(Height reached)

@@ -19,7 +19,9 @@ internal sealed class GrantCheck(ReconnectingClient client, ClientCredentials cr
 
     /// <summary>Null for a client without a grant.</summary>
     public static GrantCheck? Of(IHotStuffClient? client) =>
-        client is ReconnectingClient { Options.Credentials: { } credentials } own ? new GrantCheck(own, credentials) : null;
+        ClientCapabilities.Of(client).Reconnecting is { Options.Credentials: { } credentials } own
+            ? new GrantCheck(own, credentials)
+            : null;
 
     /// <summary>Null unless the grant is known to be invalid. While the replicas do not answer, their last verdict stands.</summary>
     public async Task<string?> WhyInvalidAsync()

@@ -11,7 +11,7 @@ namespace HotStuff.Client;
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
-public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClient
+public sealed class HotStuffClient : IHotStuffClient
 {
     private const int MaxReads = 16;
 
@@ -37,27 +37,20 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
     /// <inheritdoc/>
     public int MaxCommandBytes => _connection.Links.Current.Configuration.Limits.MaxCommandBytes;
 
+    /// <inheritdoc/>
+    public ClientCapabilities Capabilities => field ??= new(this)
+    {
+        Runtime = _connection.Runtime,
+        Limits = () => _connection.Epochs.Latest.Limits,
+        MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
+        TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
+    };
+
     /// <summary>Whether the latest known epoch has separate authorities.</summary>
     internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
 
     /// <inheritdoc cref="ClusterConnection.WhyTooFewReplicas"/>
     internal string? WhyTooFewReplicas => _connection.WhyTooFewReplicas;
-
-    HostRuntime IHostedClient.Runtime => _connection.Runtime;
-
-    int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
-
-    bool IKnownEpochs.HasSignedCommands => _connection.Epochs.Latest.Limits.Format.HasSignedCommands;
-
-    int IKnownEpochs.MaxCommandBytesEver
-    {
-        get
-        {
-            var epochs = _connection.Epochs;
-            return Enumerable.Range(0, (int)epochs.Latest.Epoch.Number + 1)
-                .Max(number => epochs.Find(new Epoch(number))!.Limits.MaxCommandBytes);
-        }
-    }
 
     /// <summary>Connects to f+1 replicas, and keeps connecting to the others in the background.</summary>
     /// <exception cref="HotStuffClientException">
@@ -363,8 +356,6 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs, IHostedClien
         var replicas = _connection.Links.Latest;
         return await _connection.Queries.StatusAsync(replicas, includeDigest, timeout, includeEvidence: false, cancellation);
     }
-
-    Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => _connection.Subscriptions.TryOpen(topic, after, ClientId);
 
     /// <summary>Retries once if the replicas have forgotten the client's grant, or if a denied one has been renewed.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)

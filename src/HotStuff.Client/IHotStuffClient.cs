@@ -15,6 +15,12 @@ public interface IHotStuffClient : IAsyncDisposable
     /// <summary>The size limit of a command in the latest epoch that the client has entered.</summary>
     int MaxCommandBytes => new ProtocolLimits().MaxCommandBytes;
 
+    /// <summary>A wrapper returns those of its inner client, so that typed clients and hosts behave as they do without it.</summary>
+    /// <remarks>
+    /// Pushed changes and health checks then bypass the wrapper. So return null if the wrapper rewrites queries or their responses.
+    /// </remarks>
+    ClientCapabilities? Capabilities => null;
+
     /// <summary>
     /// Submits a command and returns its result. Concurrent commands execute in any order; to order two, await the first.
     /// </summary>

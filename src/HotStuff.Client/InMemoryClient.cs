@@ -10,7 +10,7 @@ namespace HotStuff.Client;
 /// A client for application tests, which runs commands on a local state machine, one per block. It uses the replicas' client table, so
 /// results, rejections and evictions match a real chain's.
 /// </summary>
-public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
+public sealed class InMemoryClient : IHotStuffClient
 {
     private readonly InMemoryChain _chain;
     private readonly ClientId _session;
@@ -79,15 +79,16 @@ public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
     /// <inheritdoc/>
     public int MaxCommandBytes => _chain.Limits.MaxCommandBytes;
 
-    bool IKnownEpochs.HasSignedCommands => true;
-
-    int IKnownEpochs.MaxCommandBytesEver => _chain.Limits.MaxCommandBytes;
+    /// <inheritdoc/>
+    public ClientCapabilities Capabilities => field ??= new(this)
+    {
+        Clock = _chain.Clock,
+        Limits = () => _chain.Limits with { SignedCommands = true, TypedFormat = TypedFormat },
+        MaxCommandBytesEver = () => MaxCommandBytes,
+        LastFailure = () => (_chain.Machine as IExplainedMachine)?.LastFailure,
+    };
 
     internal InMemoryChain Chain => _chain;
-
-    internal TimeProvider Clock => _chain.Clock;
-
-    internal Exception? LastFailure => (_chain.Machine as IExplainedMachine)?.LastFailure;
 
     /// <inheritdoc/>
     public ClientStatistics Statistics

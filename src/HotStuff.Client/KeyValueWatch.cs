@@ -66,7 +66,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
 
             _hasMore = true;
             pause = refusals < MaxRefusals ? pause : Retries.After(pause);
-            await Task.Delay(pause, IHostedClient.RuntimeOf(client).Time, cancellation);
+            await Task.Delay(pause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
         }
     }
 
@@ -116,7 +116,8 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     /// On chains with unsigned commands, even the height after a new command may come from replicas that are behind, so any replica's
     /// status counts. Elsewhere it must not, or one liar could hide a restore.
     /// </summary>
-    private async Task<bool> MayBeOutdatedAsync(CancellationToken cancellation) => client is not IKnownEpochs { HasSignedCommands: true }
+    private async Task<bool> MayBeOutdatedAsync(CancellationToken cancellation) =>
+        ClientCapabilities.Of(client).Limits() is not { SignedCommands: true }
         && (await QuorumStatusAsync(cancellation)).Any(status => status?.Executed.Number >= Place.Height);
 
     /// <summary>Fewer replicas than a quorum may all be behind.</summary>

@@ -16,7 +16,8 @@ internal sealed class ReachCheck(ReconnectingClient client)
     private volatile string? _failure = "it is still connecting";
 
     /// <summary>Null for a client of another kind, such as one in memory.</summary>
-    public static ReachCheck? Of(IHotStuffClient? client) => client is ReconnectingClient own ? new ReachCheck(own) : null;
+    public static ReachCheck? Of(IHotStuffClient? client) =>
+        ClientCapabilities.Of(client).Reconnecting is { } own ? new ReachCheck(own) : null;
 
     /// <summary>Null if enough replicas are connected. Otherwise it names the missing ones, each with its reason.</summary>
     public async Task<string?> WhyTooFewAsync()

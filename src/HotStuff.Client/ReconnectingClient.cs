@@ -8,7 +8,7 @@ namespace HotStuff.Client;
 /// One session shared by a process, opened and reopened on demand. Concurrent calls share one attempt to connect. If it fails, they all
 /// fail, and the next call retries.
 /// </summary>
-public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IHostedClient, IDisposable
+public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
@@ -25,19 +25,20 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     /// </summary>
     internal Func<Genesis?> RecentGenesis { get; init; } = () => null;
 
-    HostRuntime IHostedClient.Runtime => options.Runtime;
-
     /// <inheritdoc/>
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     /// <inheritdoc/>
     public int MaxCommandBytes => _client?.MaxCommandBytes ?? options.Genesis.Limits.MaxCommandBytes;
 
-    int IKnownEpochs.MaxCommandBytesEver => (_client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue;
-
-    bool IKnownEpochs.HasSignedCommands => options.Genesis.Limits.Format.HasSignedCommands;
-
-    int IKnownEpochs.TypedFormat => (_client as IKnownEpochs)?.TypedFormat ?? options.Genesis.Limits.TypedFormat;
+    /// <inheritdoc/>
+    public ClientCapabilities Capabilities => field ??= new(this)
+    {
+        Runtime = options.Runtime,
+        Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
+        MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
+        TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
+    };
 
     /// <inheritdoc/>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
@@ -100,8 +101,6 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
 
     /// <summary>For service containers that dispose synchronously.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
-
-    Sessions.Subscription? IHostedClient.TrySubscribe(byte[] topic, Height after) => (_client as IHostedClient)?.TrySubscribe(topic, after);
 
     internal async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
     {

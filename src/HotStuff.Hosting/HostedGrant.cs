@@ -18,7 +18,7 @@ internal sealed class HostedGrant(
     public Task StartAsync(CancellationToken cancellationToken)
     {
         // The replica may start after this service.
-        if (client is ReconnectingClient { Options.Credentials: { } credentials })
+        if (ClientCapabilities.Of(client).Reconnecting is { Options.Credentials: { } credentials })
             _ = host.ApplicationStarted.Register(() => Watch(credentials));
         return Task.CompletedTask;
     }

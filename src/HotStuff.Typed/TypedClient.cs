@@ -26,7 +26,7 @@ public sealed class TypedClient
     {
         ArgumentNullException.ThrowIfNull(client);
         _client = client;
-        _clock = (client as InMemoryClient)?.Clock ?? IHostedClient.RuntimeOf(client).Time;
+        _clock = ClientCapabilities.Of(client).Clock;
         _submitter = new Submitter(client);
     }
 
@@ -255,7 +255,12 @@ public sealed class TypedClient
     {
         try
         {
-            return Envelope.Call(request, TypedJson.Latest, _client is IKnownEpochs { TypedFormat: >= 2 } ? JsonText.Utf8 : JsonText.Escaped);
+            var format = ClientCapabilities.Of(_client).Limits()?.TypedFormat;
+            var call = Envelope.Call(request, TypedJson.Latest, format >= 2 ? JsonText.Utf8 : JsonText.Escaped);
+            // A wrapper may hide the format. If the escaped form does not fit, no other client can send it either.
+            return format is null && Envelope.CommandBytes + call.Length > ClientCapabilities.MaxCommandBytesOf(_client)
+                ? Envelope.Call(request, TypedJson.Latest, JsonText.Utf8)
+                : call;
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
         {

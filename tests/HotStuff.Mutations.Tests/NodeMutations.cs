@@ -123,7 +123,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one replica's claim hides from a watch that it is above the chain's height",
             "src/HotStuff.Client/KeyValueWatch.cs",
-            "client is not IKnownEpochs { HasSignedCommands: true }",
+            "ClientCapabilities.Of(client).Limits() is not { SignedCommands: true }",
             "client is not null",
             ["nodes: liars,reconfigure"],
             ["Recovers"]) { FirstSeed = 170 },

@@ -66,7 +66,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             if (answer.Span is [(byte)AnswerKind.Migrating])
             {
                 HasMore = true;
-                await Task.Delay(MigrationPause, IHostedClient.RuntimeOf(client).Time, cancellation);
+                await Task.Delay(MigrationPause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
                 continue;
             }
 

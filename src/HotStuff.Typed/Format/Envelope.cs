@@ -64,7 +64,7 @@ internal readonly ref struct Envelope
 {
     public const int IdBytes = 16;
 
-    private const int CommandBytes = 1 + IdBytes + 8;
+    public const int CommandBytes = 1 + IdBytes + 8;
 
     public RequestKind Kind { get; private init; }
 

@@ -6,7 +6,7 @@ namespace HotStuff.Typed;
 /// <summary>Generates the request ids of a client's unnamed commands. Thread-safe.</summary>
 internal sealed class GeneratedIds(IHotStuffClient client)
 {
-    private readonly HostRuntime _runtime = IHostedClient.RuntimeOf(client);
+    private readonly ClientCapabilities _capabilities = ClientCapabilities.Of(client);
 
     // It never has more slots than the client has had commands in flight. A stack keeps the slots in use few after a burst.
     private readonly ConcurrentStack<byte[]> _free = new();
@@ -14,14 +14,14 @@ internal sealed class GeneratedIds(IHotStuffClient client)
     public byte[] Next(DateTimeOffset now)
     {
         // Slots rely on each submission running at most once. An application's wrapper might repeat one, and so might unsigned sessions.
-        if (client is IKnownEpochs { TypedFormat: >= 3, HasSignedCommands: true })
-            return _free.TryPop(out var free) ? free : SlotId.New(_runtime);
+        if (_capabilities.Source == client && _capabilities.Limits() is { TypedFormat: >= 3, SignedCommands: true })
+            return _free.TryPop(out var free) ? free : SlotId.New(_capabilities.Runtime);
 
         // With ascending ids, only a few pages of an incremental snapshot change. The rest is unpredictable, or another client could take
         // the id first.
         var id = new byte[Envelope.IdBytes];
         BinaryPrimitives.WriteInt64BigEndian(id, now.ToUnixTimeMilliseconds() << 16);
-        _runtime.FillRandom(id.AsSpan(6));
+        _capabilities.Runtime.FillRandom(id.AsSpan(6));
         return id;
     }
 

@@ -36,7 +36,7 @@ internal static class Responses
                 $"the active rules do not understand this {name}: "
                 + "a value is null or unknown, the version in its [Since] is not active yet, or the state machine has no method for it"),
             AnswerKind.Failed when text.Length > 0 => Refusal(RefusalKind.Failed, $"{name} failed: {text}"),
-            AnswerKind.Failed => (client as InMemoryClient)?.LastFailure is { } cause
+            AnswerKind.Failed => ClientCapabilities.Of(client).LastFailure() is { } cause
                 ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
                 : Refusal(RefusalKind.Failed, $"{name} failed and changed nothing: the replicas' logs have the exception"),
             AnswerKind.TooLate => TooLate(name, isNamed),

@@ -12,7 +12,7 @@ internal sealed class Submitter(IHotStuffClient client)
     // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
     private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
 
-    private readonly TimeProvider _time = IHostedClient.RuntimeOf(client).Time;
+    private readonly TimeProvider _time = ClientCapabilities.Of(client).Runtime.Time;
 
     // The chain's time when it last rejected a deadline, in Unix milliseconds. It stays ahead of all clocks after they were set back.
     private long _chainTime;
@@ -145,5 +145,5 @@ internal sealed class Submitter(IHotStuffClient client)
     /// the command's size.
     /// </summary>
     private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
-        && command.Length <= ((client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue);
+        && command.Length <= ClientCapabilities.Of(client).MaxCommandBytesEver();
 }

@@ -20,7 +20,7 @@ internal sealed class TickLoop(
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(2);
 
-    private readonly HostRuntime _runtime = IHostedClient.RuntimeOf(client.Client);
+    private readonly HostRuntime _runtime = ClientCapabilities.Of(client.Client).Runtime;
     private long _reportedAt;
 
     private TimeProvider Time => _runtime.Time;

@@ -76,7 +76,7 @@ public abstract class EpochTests(bool isSigned)
 
         await using var client = await cluster.ConnectAsync();
 
-        Assert.Equal(cluster.Genesis.Limits.MaxCommandBytes, ((IKnownEpochs)client).MaxCommandBytesEver);
+        Assert.Equal(cluster.Genesis.Limits.MaxCommandBytes, client.Capabilities.MaxCommandBytesEver());
     }
 
     [Fact]

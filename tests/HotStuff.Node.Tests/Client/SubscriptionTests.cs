@@ -47,6 +47,21 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.Equal(["pushed 9", "pushed 12"], [await NextAsync(), await NextAsync()]);
     }
 
+    [Fact]
+    public async Task Pages_are_also_pushed_to_a_poller_behind_a_wrapper()
+    {
+        _poller = new ChainPoller(Typed.Tests.Wrapper.Around(_client)) { Topic = Topic };
+        await NextAsync();
+        await NextAsync();
+        await DrainAsync();
+        foreach (var replica in _cluster.Replicas)
+            replica.OnQuery = query => (new Height(200), query);
+
+        await PushAsync([0, 1], () => Page(Start with { After = new Height(100) }, 105));
+
+        Assert.Equal("pushed 105", await NextAsync());
+    }
+
     [Theory]
     [InlineData("epoch")]
     [InlineData("topic")]

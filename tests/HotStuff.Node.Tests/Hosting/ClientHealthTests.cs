@@ -9,14 +9,18 @@ namespace HotStuff.Hosting.Tests;
 
 public sealed class ClientHealthTests
 {
-    [Fact]
-    public async Task A_host_is_unhealthy_while_its_client_reaches_too_few_replicas_and_names_them()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_host_is_unhealthy_while_its_client_reaches_too_few_replicas_and_names_them(bool isWrapped)
     {
         await using var cluster = await FakeCluster.StartAsync();
         using var files = new TemporaryDirectory();
         cluster.Genesis.Save(files.File("genesis.json"));
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = files.Path });
         builder.Services.AddHotStuffClient().AddHealthChecks();
+        if (isWrapped)
+            Typed.Tests.Wrapper.Decorate(builder.Services);
         using var host = builder.Build();
         var health = host.Services.GetRequiredService<HealthCheckService>();
         await cluster[0].DisposeAsync();

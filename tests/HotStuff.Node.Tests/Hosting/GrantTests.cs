@@ -79,12 +79,16 @@ public sealed class GrantTests : IDisposable
         });
     }
 
-    [Fact]
-    public async Task A_host_without_a_replica_reports_an_expired_grant()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_host_without_a_replica_reports_an_expired_grant(bool isWrapped)
     {
         var expired = WriteGrant(days: -1);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = _chain.File("") });
         builder.Services.AddTypedClient(client => (client.ClientKeyFile, client.GrantFile) = (KeyPath, GrantPath)).AddHealthChecks();
+        if (isWrapped)
+            Typed.Tests.Wrapper.Decorate(builder.Services);
         using var host = builder.Build();
         await host.StartAsync();
 

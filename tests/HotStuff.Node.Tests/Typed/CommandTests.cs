@@ -2,14 +2,24 @@ using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
 
-public sealed class CommandTests
+public class CommandTests
 {
     private const string Tea = """{"item":"tea","count":1}""";
 
     private readonly TestClock _clock = new();
+    private readonly Func<IHotStuffClient, IHotStuffClient> _wrap;
     private readonly TypedClient _shop;
 
-    public CommandTests() => _shop = new TypedClient(new InMemoryClient(new RunTwice(() => new Old.Shop()), clock: _clock));
+    public CommandTests()
+        : this(client => client)
+    {
+    }
+
+    protected CommandTests(Func<IHotStuffClient, IHotStuffClient> wrap)
+    {
+        _wrap = wrap;
+        _shop = new TypedClient(wrap(new InMemoryClient(new RunTwice(() => new Old.Shop()), clock: _clock)));
+    }
 
     [Fact]
     public async Task A_refused_command_leaves_no_row_no_timer_and_no_change()
@@ -127,7 +137,7 @@ public sealed class CommandTests
         _clock.Advance(TimeSpan.FromMilliseconds(1));
         await _shop.SendAsync(new Old.Hold("tea", 10));
 
-        var ticking = new TypedClient(new InMemoryClient(new Ticking(), clock: _clock));
+        var ticking = new TypedClient(_wrap(new InMemoryClient(new Ticking(), clock: _clock)));
         await ticking.TickAsync();
         var then = _clock.GetUtcNow();
         _clock.Advance(TimeSpan.FromHours(1));
@@ -137,7 +147,7 @@ public sealed class CommandTests
     [Fact]
     public async Task A_timer_that_sets_itself_for_now_runs_once_in_a_block()
     {
-        var client = new TypedClient(new InMemoryClient(new Ticking(), clock: _clock));
+        var client = new TypedClient(_wrap(new InMemoryClient(new Ticking(), clock: _clock)));
         await client.SendAsync(new Do());
 
         _clock.Advance(TimeSpan.FromHours(1));

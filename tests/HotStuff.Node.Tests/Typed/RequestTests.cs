@@ -2,12 +2,22 @@ using System.Text;
 
 namespace HotStuff.Typed.Tests;
 
-public sealed class RequestTests
+public class RequestTests
 {
     private readonly TestClock _clock = new();
+    private readonly Func<IHotStuffClient, IHotStuffClient> _wrap;
     private readonly TypedClient _office;
 
-    public RequestTests() => _office = new TypedClient(new InMemoryClient(new RunTwice(() => new Office()), clock: _clock));
+    public RequestTests()
+        : this(client => client)
+    {
+    }
+
+    protected RequestTests(Func<IHotStuffClient, IHotStuffClient> wrap)
+    {
+        _wrap = wrap;
+        _office = new TypedClient(wrap(new InMemoryClient(new RunTwice(() => new Office()), clock: _clock)));
+    }
 
     [Theory]
     [InlineData(8 * 3600)]
@@ -16,7 +26,7 @@ public sealed class RequestTests
     public async Task A_deadline_follows_a_chain_whose_time_differs_from_the_clock_of_the_client(double secondsAhead)
     {
         var chain = new InMemoryClient(new Office(), clock: new ManualTime(TimeProvider.System.GetUtcNow().AddSeconds(secondsAhead)));
-        // A TypedClient uses the system clock for any client but an InMemoryClient.
+        // A TypedClient uses the system clock behind a wrapper that forwards no capabilities.
         var office = new TypedClient(new Switchable(chain)) { Patience = TimeSpan.FromSeconds(5) };
 
         Assert.Equal(1, await office.SendAsync(new Order([], [])));
@@ -30,7 +40,7 @@ public sealed class RequestTests
         var office = new TypedClient(new ClientTests.Unreliable(chain, ClientFailure.TimedOut)) { Patience = TimeSpan.FromMilliseconds(300) };
 
         Assert.True((await Assert.ThrowsAsync<HotStuffClientException>(() => office.SendAsync(new Order([], [])))).MayHaveRun);
-        Assert.Equal(1, await new TypedClient(chain).SendAsync(new Order([], [])));
+        Assert.Equal(1, await new TypedClient(_wrap(chain)).SendAsync(new Order([], [])));
     }
 
     [Fact]
@@ -38,7 +48,7 @@ public sealed class RequestTests
     {
         var chain = new InMemoryClient(new OneTable<int, int>(_ => new string('a', 9_000_000)));
 
-        var failure = await Assert.ThrowsAsync<RefusedException>(() => new TypedClient(chain).ReadAsync(new Ask()));
+        var failure = await Assert.ThrowsAsync<RefusedException>(() => new TypedClient(_wrap(chain)).ReadAsync(new Ask()));
 
         Assert.Equal("Ask failed: its result has 9000003 bytes, and the limit of ReadAsync is 8387584", failure.Message);
         Assert.Equal(1, chain.Statistics.SegmentsSent);
@@ -56,7 +66,7 @@ public sealed class RequestTests
     [Fact]
     public async Task Text_in_any_script_counts_with_its_size_in_utf8()
     {
-        var shop = new TypedClient(new InMemoryClient(new Old.Shop()));
+        var shop = new TypedClient(_wrap(new InMemoryClient(new Old.Shop())));
         var note = string.Concat(Enumerable.Repeat("я<😀", 9_000));
 
         Assert.Equal([note], (await shop.SendAsync(new Old.Stock("tea", 1, Note: note))).Notes);

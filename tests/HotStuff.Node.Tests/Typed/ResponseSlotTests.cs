@@ -8,8 +8,6 @@ public sealed class ResponseSlotTests
 {
     private readonly IStateMachine _office = new Office();
 
-    internal interface IOwnClient : IHotStuffClient, IKnownEpochs;
-
     private int Responses => _office.EntriesOf().Count(entry => entry.Key is [0, (byte)OwnEntry.UnnamedResponse, ..]);
 
     [Theory]
@@ -20,7 +18,7 @@ public sealed class ResponseSlotTests
         int format, bool isWrapped, int responses)
     {
         var chain = new InMemoryClient(_office, clock: new TestClock()) { TypedFormat = format };
-        var office = new TypedClient(isWrapped ? new ClientTests.Unreliable(new InMemoryClient(_office)) : chain);
+        var office = new TypedClient(isWrapped ? Wrapper.Around(chain) : chain);
 
         for (var i = 1; i <= 50; i++)
             Assert.Equal(i, await office.SendAsync(new Order([], [])));
@@ -32,7 +30,7 @@ public sealed class ResponseSlotTests
     public async Task An_attempt_that_arrives_after_later_commands_of_its_client_does_not_run()
     {
         var chain = new InMemoryClient(_office);
-        var client = DispatchProxy.Create<IOwnClient, Delaying>();
+        var client = DispatchProxy.Create<IHotStuffClient, Delaying>();
         ((Delaying)client).Chain = chain;
         var office = new TypedClient(client);
 
@@ -105,7 +103,7 @@ public sealed class ResponseSlotTests
 
     private byte[] Run(byte[] command, int session = 1) => _office.Run(command, format: 3, session: session);
 
-    /// <summary>Lets the first command time out before it has run.</summary>
+    /// <summary>Lets the first command time out before it has run. It poses as the client itself, which uses slots.</summary>
     public class Delaying : DispatchProxy
     {
         public InMemoryClient? Chain { get; set; }
@@ -114,8 +112,10 @@ public sealed class ResponseSlotTests
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
+            if (targetMethod!.ReturnType == typeof(ClientCapabilities))
+                return new ClientCapabilities((IHotStuffClient)this) { Limits = Chain!.Capabilities.Limits };
             if (!Delayed.IsEmpty || args is not [ReadOnlyMemory<byte> command, _])
-                return targetMethod!.Invoke(Chain, args);
+                return targetMethod.Invoke(Chain, args);
             Delayed = command;
             throw new HotStuffClientException(ClientFailure.TimedOut, "delayed");
         }

@@ -1,0 +1,59 @@
+using HotStuff.Client.Sessions;
+using HotStuff.Consensus;
+
+namespace HotStuff.Client;
+
+/// <summary>
+/// What a client shares with the code that is built on it: its chain's formats, its clock, pushed changes and health checks. The object
+/// is opaque, and a wrapper only forwards it as its <see cref="IHotStuffClient.Capabilities"/>.
+/// </summary>
+public sealed class ClientCapabilities
+{
+    private static readonly ClientCapabilities Unknown = new(source: null);
+    private static readonly int DefaultMaxCommandBytes = new ProtocolLimits().MaxCommandBytes;
+
+    internal ClientCapabilities(IHotStuffClient? source) => Source = source;
+
+    /// <summary>The client behind all wrappers; null if unknown.</summary>
+    internal IHotStuffClient? Source { get; }
+
+    /// <summary>The client, if it connects on demand. Health checks examine its links and its grant.</summary>
+    internal ReconnectingClient? Reconnecting => Source as ReconnectingClient;
+
+    internal HostRuntime Runtime { get; init; } = HostRuntime.Default;
+
+    /// <summary>The clock for the deadlines of commands. Only a chain in memory has its own.</summary>
+    internal TimeProvider Clock { get => field ?? Runtime.Time; init; }
+
+    /// <summary>The limits of the latest known epoch; null if unknown. The chain's typed format may already be higher.</summary>
+    internal Func<ProtocolLimits?> Limits { get; init; } = () => null;
+
+    /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>
+    internal Func<int> MaxCommandBytesEver { get; init; } = () => int.MaxValue;
+
+    /// <inheritdoc cref="Subscriptions.TryOpen"/>
+    internal Func<byte[], Height, Subscription?> TrySubscribe { get; init; } = (_, _) => null;
+
+    /// <summary>The last exception of the rules, if they run in this process.</summary>
+    internal Func<Exception?> LastFailure { get; init; } = () => null;
+
+    /// <summary>The client's capabilities, or assumptions that hold on every chain.</summary>
+    internal static ClientCapabilities Of(IHotStuffClient? client) => TryRead(client, static one => one.Capabilities) ?? Unknown;
+
+    /// <summary>The client's size limit, or the default if it states none.</summary>
+    internal static int MaxCommandBytesOf(IHotStuffClient client) =>
+        TryRead(client, static one => one.MaxCommandBytes) is > 0 and var bytes ? bytes : DefaultMaxCommandBytes;
+
+    private static T? TryRead<T>(IHotStuffClient? client, Func<IHotStuffClient, T> property)
+    {
+        try
+        {
+            return client is null ? default : property(client);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // Strict mocks and proxies replace even a default implementation, and throw for a property that they do not expect.
+            return default;
+        }
+    }
+}
