@@ -16,7 +16,14 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
 
     public IStateMachine Machine => machine;
 
-    public ProtocolLimits Limits => limits;
+    /// <summary>Those of a chain with signed commands. The authorities come from the clients' grants instead.</summary>
+    public ProtocolLimits Limits { get; set; } = limits with
+    {
+        SignedCommands = true,
+        Authorities = null,
+        // Limits that name no format have format 1.
+        TypedFormat = limits.TypedFormat > 1 ? limits.TypedFormat : ProtocolLimits.LatestTypedFormat,
+    };
 
     public TimeProvider Clock => clock;
 
@@ -24,15 +31,13 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
 
     public int Version { get; set; } = 1;
 
-    public int TypedFormat { get; set; } = ProtocolLimits.LatestTypedFormat;
-
     /// <summary>The owners that have a name, or have replaced their keys.</summary>
     public OwnerList Owners { get; private set; } = OwnerList.Empty;
 
     /// <summary>An owner is a member from its first client on.</summary>
     private EpochOwners EpochOwners => _access?.Owners ?? EpochOwners.None;
 
-    private bool SeparatesAuthorities => (limits with { TypedFormat = TypedFormat }).Format.SeparatesAuthorities;
+    private ExecutionRules Rules => new(Limits, Version, _access?.Owners) { BeginsVersionsAtOnce = true };
 
     private DateTimeOffset Now => clock.GetUtcNow() is var now && now > _time ? now : _time;
 
@@ -42,9 +47,9 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     public ClientTable Open(ClientId client, ClientGrant? grant)
     {
         if (grant is null)
-            return new ClientTable(limits);
+            return new ClientTable(Limits);
         Accept(grant.AuthorityKey);
-        var table = new ClientTable(limits with { Authorities = null }, _access);
+        var table = new ClientTable(Limits, _access);
         table.Admit(client, grant.BoundTo(EpochOwners));
         return table;
     }
@@ -65,23 +70,15 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         Accept(key);
     }
 
-    /// <summary>Adds a block, and returns the context of its command.</summary>
-    public CommandContext NextBlock()
+    /// <summary>Adds a block with one batch of the table's client.</summary>
+    public SegmentResults Execute(ClientTable table, CommandSegment batch)
     {
-        Height++;
+        var height = new Height(++Height);
         _time = Now;
-        _access?.IsSeparated = SeparatesAuthorities;
-        return new CommandContext
-        {
-            Block = new BlockId(Digest.Of(BitConverter.GetBytes(Height))),
-            Height = new Height(Height),
-            Time = _time,
-            Version = Version,
-            EpochOwners = _access?.Owners,
-            StorageQuota = limits.StorageQuota,
-            ResponseQuota = limits.ResponseQuota,
-            TypedFormat = TypedFormat,
-        };
+        _access?.IsSeparated = Limits.Format.SeparatesAuthorities;
+        if (table.Limits != Limits)
+            table.Enter(Limits, height);
+        return table.Execute(batch, machine, Rules.ForCommand(new BlockId(Digest.Of(BitConverter.GetBytes(Height))), height, _time));
     }
 
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
@@ -90,8 +87,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         grant = grant?.BoundTo(EpochOwners);
         if (grant is not null && _access!.WhyNotQuery(grant, Now, machine, query) is { } denial)
             return denial;
-        var context = new QueryContext { Grant = grant, EpochOwners = _access?.Owners, SeparatesAuthorities = SeparatesAuthorities };
-        machine.Query(context, query, result);
+        machine.Query(Rules.ForQuery(grant), query, result);
         return null;
     }
 

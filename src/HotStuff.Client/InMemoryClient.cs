@@ -7,8 +7,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>
-/// A client for application tests, which runs commands on a local state machine, one per block. It uses the replicas' client table, so
-/// results, rejections and evictions match a real chain's.
+/// A client for application tests, which runs commands on a local state machine, one per block. It executes requests as replicas
+/// do, so results, rejections and size limits match a real chain's.
 /// </summary>
 public sealed class InMemoryClient : IHotStuffClient
 {
@@ -28,8 +28,9 @@ public sealed class InMemoryClient : IHotStuffClient
     public InMemoryClient(IStateMachine stateMachine, ProtocolLimits? limits = null, TimeProvider? clock = null)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false, BatchDigests = false };
-        if (limits.Problem() is { } problem)
+        limits ??= new ProtocolLimits();
+        // No block is encoded here, so a command needs no room for a signature.
+        if ((limits with { SignedCommands = false, BatchDigests = false }).Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));
         _chain = new InMemoryChain(stateMachine, limits, clock ?? HostRuntime.Default.Time);
         _session = _chain.NextSession();
@@ -61,18 +62,19 @@ public sealed class InMemoryClient : IHotStuffClient
     }
 
     /// <summary>
-    /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, by default the latest. Set it to 1 before the first command to
-    /// test a chain of that format, and raise it to simulate the migration.
+    /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, initially that of the limits if it is above 1, and otherwise
+    /// the latest. Set it to 1 before the first command to test a chain of that format, and raise it to simulate the migration.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
     public int TypedFormat
     {
-        get => _chain.TypedFormat;
+        get => _chain.Limits.TypedFormat;
         set
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(value, 1);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(value, ProtocolLimits.LatestTypedFormat);
-            _chain.TypedFormat = value;
+            lock (_chain.Lock)
+                _chain.Limits = _chain.Limits with { TypedFormat = value };
         }
     }
 
@@ -83,7 +85,7 @@ public sealed class InMemoryClient : IHotStuffClient
     public ClientCapabilities Capabilities => field ??= new(this)
     {
         Clock = _chain.Clock,
-        Limits = () => _chain.Limits with { SignedCommands = true, TypedFormat = TypedFormat },
+        Limits = () => _chain.Limits,
         MaxCommandBytesEver = () => MaxCommandBytes,
         LastFailure = () => (_chain.Machine as IExplainedMachine)?.LastFailure,
     };
@@ -159,6 +161,7 @@ public sealed class InMemoryClient : IHotStuffClient
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => Run(
         () =>
         {
+            QuerySender.RequireRoom(query, _chain.Limits);
             if (atLeast.Number > _chain.Height)
                 throw new HotStuffClientException(
                     ClientFailure.TimedOut, $"the height is {_chain.Height} and has not reached {atLeast.Number} yet");
@@ -173,9 +176,11 @@ public sealed class InMemoryClient : IHotStuffClient
                 throw new HotStuffClientException(ClientFailure.QueryFailed, $"the state machine threw: {exception.Message}", exception);
             }
 
-            return denial is null
+            if (denial is not null)
+                throw Failures.Denied(Encoding.UTF8.GetBytes(denial));
+            return answer.WrittenCount <= ExecutionRules.MaxAnswerBytes
                 ? new QueryResult(answer.WrittenMemory, new Height(_chain.Height))
-                : throw Failures.Denied(Encoding.UTF8.GetBytes(denial));
+                : throw Failures.AnswerTooLarge();
         },
         cancellationToken);
 
@@ -216,7 +221,7 @@ public sealed class InMemoryClient : IHotStuffClient
     {
         RequireRoom(command);
         var segment = CommandSegment.Create(_session, ++_executed, [command]);
-        var results = _clients.Execute(segment, _chain.Machine, _chain.NextBlock()).GetEnumerator();
+        var results = _chain.Execute(_clients, segment).GetEnumerator();
         results.MoveNext();
         (_chain.Machine as IExplainedMachine)?.ThrowIfMigrationFailed();
         return results.Current with { Height = new Height(_chain.Height) };

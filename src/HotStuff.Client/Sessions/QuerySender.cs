@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -29,8 +30,13 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     // When a linearizable query last timed out; null if none has.
     private volatile StrongBox<long>? _latestTimedOutAt;
 
-    /// <summary>The command size limit, with a minimum that keeps queries usable.</summary>
-    public static int MaxQueryBytes(ProtocolLimits limits) => Math.Max(limits.MaxCommandBytes, 1024);
+    /// <exception cref="HotStuffClientException">The query is too long.</exception>
+    public static void RequireRoom(ReadOnlyMemory<byte> query, ProtocolLimits limits)
+    {
+        var allowed = ExecutionRules.MaxQueryBytes(limits);
+        if (query.Length > allowed)
+            throw new HotStuffClientException(ClientFailure.CommandTooLarge, $"a query has {query.Length} bytes; {allowed} are allowed");
+    }
 
     /// <summary>
     /// Retries until f+1 replicas agree: executing replicas may differ briefly. Answers below <paramref name="atLeast"/> are ignored; pass
@@ -59,7 +65,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     {
         cancellation.ThrowIfCancellationRequested();
         var timeout = ClientOptions.ForTimer(Shorter(options.ResendAfter, options.OverallTimeout) / 2);
-        if (query.Length > MaxQueryBytes(replicas.Configuration.Limits)
+        if (query.Length > ExecutionRules.MaxQueryBytes(replicas.Configuration.Limits)
             || replicas.All.Count(link => link.Welcome is { ServesLatest: true }) < replicas.Committee.Quorum
             || (_latestTimedOutAt is { } last && _time.GetElapsedTime(last.Value) < TimeoutsInLatestPause * timeout))
         {
@@ -164,9 +170,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
     private ByteString CheckSize(ReadOnlyMemory<byte> query)
     {
-        var allowed = MaxQueryBytes(links.Current.Configuration.Limits);
-        if (query.Length > allowed)
-            throw new HotStuffClientException(ClientFailure.CommandTooLarge, $"a query has {query.Length} bytes; {allowed} are allowed");
+        RequireRoom(query, links.Current.Configuration.Limits);
         return UnsafeByteOperations.UnsafeWrap(query);
     }
 

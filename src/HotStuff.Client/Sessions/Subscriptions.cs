@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -16,7 +17,7 @@ internal sealed class Subscriptions(ClientOptions options, LinkPool links)
     {
         var replicas = links.Current;
         if (replicas.All.Count(Pushes) < replicas.Committee.Quorum
-            || topic.Length > QuerySender.MaxQueryBytes(replicas.Configuration.Limits))
+            || topic.Length > ExecutionRules.MaxQueryBytes(replicas.Configuration.Limits))
         {
             return null;
         }

@@ -77,6 +77,8 @@ public sealed class ClientTable
         AdoptAuthorities(height: -1);
     }
 
+    internal ProtocolLimits Limits => _limits;
+
     /// <summary>Null on chains without access control.</summary>
     internal ClientAccess? Access { get; }
 
@@ -126,7 +128,7 @@ public sealed class ClientTable
 
     /// <summary>Applies a batch's unexecuted commands at a block height, and returns the results of all its commands.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, Height height) =>
-        Execute(segment, machine, new CommandContext { Height = height });
+        Execute(segment, machine, ExecutionRules.WithoutChain(height));
 
     /// <summary>
     /// Applies a batch's unexecuted commands, given the first command's context, and returns the results of all its commands.

@@ -71,6 +71,9 @@ public sealed partial class ReplicatedState
     /// <summary>The owners of the last block's epoch; null without authorities.</summary>
     internal EpochOwners? Owners => _clients.Access?.Owners;
 
+    /// <summary>The rules of the last block's epoch.</summary>
+    internal ExecutionRules Rules => new(_limits, VersionIn(_epoch), Owners) { FirstVersion = VersionIn(Epoch.Genesis) };
+
     /// <inheritdoc cref="ClientTable.HistoryLedger"/>
     internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;
 
@@ -149,18 +152,7 @@ public sealed partial class ReplicatedState
         _historyPayers.Clear();
         var results = new SegmentResults[block.Segments.Count];
         var room = ResultBudget.OfBlock;
-        var context = new CommandContext
-        {
-            Block = block.Id,
-            Height = block.Height,
-            Time = block.Time,
-            Version = VersionIn(block.Epoch),
-            EpochOwners = Owners,
-            TypedFormat = Limits.TypedFormat,
-            BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps,
-            StorageQuota = Limits.StorageQuota,
-            ResponseQuota = Limits.ResponseQuota,
-        };
+        var context = Rules.ForCommand(block.Id, block.Height, block.Time);
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
@@ -229,13 +221,7 @@ public sealed partial class ReplicatedState
     {
         if (WhyNotQuery(client, query, out var grant) is { } denial)
             return denial;
-        var context = new QueryContext
-        {
-            Grant = grant,
-            EpochOwners = Owners,
-            FirstVersion = VersionIn(Epoch.Genesis),
-            SeparatesAuthorities = _limits.Format.SeparatesAuthorities,
-        };
+        var context = Rules.ForQuery(grant);
         _machine.Query(context, query, result);
         ThrowIfFailed();
         return null;
@@ -260,9 +246,8 @@ public sealed partial class ReplicatedState
     {
         if (_machine is not ITimedMachine timed)
             return Query(client, query, result) is null;
-        var grant = _clients.GrantOf(client);
-        var next = new CommandContext { Grant = grant, Time = Now, Version = VersionIn(_epoch), TypedFormat = Limits.TypedFormat };
-        var isAnswered = _clients.Access?.WhyNotQuery(grant, next.Time, _machine, query) is null && timed.TryRead(next, query, result);
+        var next = ContextOf(client);
+        var isAnswered = _clients.Access?.WhyNotQuery(next.Grant, next.Time, _machine, query) is null && timed.TryRead(next, query, result);
         ThrowIfFailed();
         return isAnswered;
     }
@@ -271,7 +256,7 @@ public sealed partial class ReplicatedState
     internal void NoteQuery(ClientId client, ReadOnlySpan<byte> query, string? denial, ReadOnlySpan<byte> result)
     {
         if ((denial is null ? Inspector.Machine.RefusalIn(result) : RefusalReason.Denied(denial)) is { } reason)
-            Inspector.NoteQuery(new() { Height = Height, Time = Now, Client = client, Grant = _clients.GrantOf(client) }, query, reason);
+            Inspector.NoteQuery(ContextOf(client), query, reason);
     }
 
     /// <summary>
@@ -333,6 +318,10 @@ public sealed partial class ReplicatedState
 
     // A slow clock must not revive a grant that has already expired for commands.
     private DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;
+
+    /// <summary>The context of a client's request that runs between blocks.</summary>
+    private CommandContext ContextOf(ClientId client) =>
+        Rules.ForCommand(block: default, Height, Now) with { Client = client, Grant = _clients.GrantOf(client) };
 
     private static ClientAccess? AccessUnder(ProtocolLimits limits, ChainId chain, SignatureCheck? verify) =>
         limits.Authorities is { } authorities

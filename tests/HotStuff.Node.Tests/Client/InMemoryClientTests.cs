@@ -41,6 +41,20 @@ public sealed class InMemoryClientTests
         Assert.NotEqual(told[0].Block, told[1].Block);
     }
 
+    [Theory]
+    [InlineData(1, 4)]
+    [InlineData(2, 2)]
+    [InlineData(3, 3)]
+    public async Task Commands_run_in_the_typed_format_of_the_limits_unless_that_is_the_default(int given, int used)
+    {
+        var told = new List<CommandContext>();
+        await using var client = new InMemoryClient(new Machine((_, _) => { }, told.Add), new() { TypedFormat = given });
+
+        await client.SubmitAsync(new byte[1]);
+
+        Assert.Equal((used, used), (client.TypedFormat, Assert.Single(told).TypedFormat));
+    }
+
     [Fact]
     public async Task A_command_that_is_too_long_is_refused_and_not_executed()
     {

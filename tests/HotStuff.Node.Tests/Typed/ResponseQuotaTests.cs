@@ -65,7 +65,7 @@ public sealed class ResponseQuotaTests
     public async Task Commands_are_rejected_from_the_limit_that_the_metrics_show(int format, int? quota, bool hasGrant)
     {
         var (limits, grant) = (new ProtocolLimits { ResponseQuota = quota, TypedFormat = format }, Grant("api", authority: 1));
-        var chain = new InMemoryClient(_office, limits) { TypedFormat = format };
+        var chain = new InMemoryClient(_office, limits);
 
         await FillAsync(new TypedClient(hasGrant ? chain.As(grant) : chain));
 
@@ -80,7 +80,7 @@ public sealed class ResponseQuotaTests
     public async Task A_share_is_reported_as_nearly_full_before_a_refusal_goes_unstored(int format, int? quota)
     {
         var limits = new ProtocolLimits { ResponseQuota = quota, TypedFormat = format };
-        var office = new TypedClient(new InMemoryClient(_office, limits) { TypedFormat = format });
+        var office = new TypedClient(new InMemoryClient(_office, limits));
 
         for (var id = 0; !MachineViews.Of(_office).ResponseShares(limits).Any(share => share.IsNearlyFull); id++)
             Assert.False((await Assert.ThrowsAsync<RefusedException>(() => office.SendAsync(new Reject("no"), $"{id}"))).OtherCallMayRun);

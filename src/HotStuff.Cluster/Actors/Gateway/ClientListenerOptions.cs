@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Security.Authentication;
-using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Clients;
@@ -99,7 +99,7 @@ public sealed record ClientListenerOptions
     internal ProtocolLimits CurrentLimits => Epochs?.Current.Limits ?? Limits;
 
     /// <summary>The maximum query size in bytes. Clients apply the same limit.</summary>
-    internal int MaxQueryBytes => QuerySender.MaxQueryBytes(LargestLimits);
+    internal int MaxQueryBytes => ExecutionRules.MaxQueryBytes(LargestLimits);
 
     /// <summary>The largest request of any epoch, in bytes. Clients still in an earlier epoch must get an answer.</summary>
     internal int MaxMessageBytes => Math.Max(SegmentBytesIn(LargestLimits), MaxQueryBytes);

@@ -143,7 +143,7 @@ internal sealed class ClientOutbox(
     {
         credit.ReleaseQuery();
         var digest = answer.LatestDigest ?? ByteString.Empty;
-        if (answer.Result.Length + digest.Length >= ClientConnection.MaxRepliesBytes)
+        if (answer.Result.Length + digest.Length > ExecutionRules.MaxAnswerBytes)
             answer = answer with { Result = QueryFailures.AnswerTooLarge, Outcome = QueryOutcome.Failed };
 
         // Clients that do not sign their commands cannot parse a failure.

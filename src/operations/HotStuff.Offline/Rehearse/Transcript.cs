@@ -98,16 +98,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
         if (machine is not IVersionedMachine versioned)
             return;
         _difference?.Detach();
-        var limits = state.Limits;
-        var context = new CommandContext
-        {
-            Height = state.Height,
-            Time = state.Last?.Time,
-            Version = state.VersionIn(state.Last?.Epoch ?? Epoch.Genesis),
-            EpochOwners = state.Owners,
-            TypedFormat = limits.TypedFormat,
-            BeginsVersionsInSteps = limits.Format.BeginsVersionsInSteps,
-        };
+        var context = state.Rules.ForCommand(block: default, state.Height, state.Last?.Time);
         while (context.Version < machine.LatestVersion)
         {
             context = context with { Version = context.Version + 1 };
