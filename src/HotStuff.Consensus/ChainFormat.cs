@@ -30,9 +30,6 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>A client can demand a minimum height for a query.</summary>
     public bool HasQueryHeights => signedCommands;
 
-    /// <summary>The budget for long results also applies to a result that would fit into a block.</summary>
-    public bool BudgetsAllResults => signedCommands;
-
     /// <summary>With <c>tls = auto</c>, a failed TLS handshake falls back to plaintext, because format 1 has no TLS.</summary>
     public bool AllowsPlaintextFallback => !signedCommands;
 

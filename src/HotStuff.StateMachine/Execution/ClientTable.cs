@@ -22,12 +22,10 @@ namespace HotStuff.StateMachine;
 /// <see cref="MaxKeptBytes"/> in total, the oldest results of any client are evicted. Beyond <see cref="ProtocolLimits.MaxBlockBytes"/> per
 /// batch (plus two bytes per command), results are not kept, since short commands can have long results. A client without results costs
 /// about 200 bytes, plus at most W/8 if its sequence has gaps.</para>
-/// <para>Beyond <see cref="ProtocolLimits.MaxSessions"/>, the least recently active session is evicted. With
-/// <see cref="ProtocolLimits.SignedCommands"/> it then gets <see cref="CommandStatus.SessionExpired"/>. Session ids contain a birth height.
+/// <para>Beyond <see cref="ProtocolLimits.MaxSessions"/>, the least recently active session is evicted. It then gets
+/// <see cref="CommandStatus.SessionExpired"/>. Session ids contain a birth height.
 /// The table opens no session born at or below the highest evicted birth, or in the future. So no command runs twice, and a long-idle
 /// client must start a new session.</para>
-/// <para>With unsigned commands an evicted client looks new, so its delayed or resent commands may run again. The limit must then exceed
-/// the number of clients active within the longest delay.</para>
 /// <para>With separate authorities, <see cref="AuthorityShares"/> chooses the sessions and results to evict.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -45,6 +43,7 @@ public sealed class ClientTable
     // This snapshot format version adds grants and revocations to Signed.
     private const byte Granted = 3;
 
+    private readonly SessionRules _rules;
     private ProtocolLimits _limits;
     private readonly Dictionary<ClientId, ClientSession> _sessions = [];
     private readonly LinkedList<ClientSession> _byActivity = [];
@@ -71,7 +70,8 @@ public sealed class ClientTable
     internal ClientTable(ProtocolLimits limits, ClientAccess? access)
     {
         _limits = limits;
-        _results = new ReplyWriter(limits);
+        _rules = SessionRules.Of(limits);
+        _results = new ReplyWriter(limits, _rules);
         Access = access;
         HistoryLedger = HistoryLedger.Under(limits);
         AdoptAuthorities(height: -1);
@@ -115,7 +115,7 @@ public sealed class ClientTable
         AdoptAuthorities(height.Number);
         foreach (var revocation in limits.Revoked.All)
             Access?.Add(revocation);
-        _results = new ReplyWriter(limits);
+        _results = new ReplyWriter(limits, _rules);
         while (_sessions.Count > limits.MaxSessions)
             EvictOne();
         foreach (var session in _byActivity)
@@ -217,7 +217,7 @@ public sealed class ClientTable
     }
 
     private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
-        new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.Format.HasReceipts ? execution : null);
+        new(segment.Client, segment.FirstSequence, segment.Count, encoded, _rules.ForReceipts(execution));
 
     // Marks the session as most recently used. Returns null if the session is new and none of the commands may run.
     private ClientSession? FindOrOpen(CommandSegment segment, Height height, out CommandStatus refusal)
@@ -231,7 +231,7 @@ public sealed class ClientTable
             return session;
         }
 
-        if (_limits.Format.ExpiresSessions && (HasExpired(segment) || segment.Client.Birth > height))
+        if (HasExpired(segment) || _rules.IsBornAfter(segment.Client, height))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
@@ -266,8 +266,7 @@ public sealed class ClientTable
         _byActivity.Remove(session.Activity);
         _sessions.Remove(session.Client);
         session.Share?.Evict(session);
-        if (_limits.Format.ExpiresSessions)
-            _forgottenBirth = Math.Max(_forgottenBirth, session.Client.Birth.Number);
+        _forgottenBirth = _rules.ForgottenBirthAfter(session.Client, _forgottenBirth);
         Counters.SessionsEvicted++;
     }
 

@@ -9,10 +9,9 @@ namespace HotStuff.StateMachine;
 /// </summary>
 /// <remarks>
 /// Short commands can request long results, so results above <see cref="ShortBytes"/> share the budget given to <see cref="Begin"/>. The
-/// first result that does not fit exhausts the budget, and the state machine learns this before reading more. For compatibility, chains
-/// with unsigned commands still keep every result that fits the retention limit.
+/// first result that does not fit exhausts the budget, and the state machine learns this before reading more.
 /// </remarks>
-internal sealed class ReplyWriter(ProtocolLimits limits)
+internal sealed class ReplyWriter(ProtocolLimits limits, SessionRules rules)
 {
     /// <summary>Results up to this length always fit, and do not count against the budget.</summary>
     public const int ShortBytes = 2048;
@@ -21,7 +20,6 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
     private readonly ResultWriter _sent = new();
     private readonly int _maxKept = limits.MaxBlockBytes;
     private readonly int _maxSent = Math.Max(limits.MaxBlockBytes, ClientTable.MaxLongBytes);
-    private readonly bool _keepsAll = !limits.Format.BudgetsAllResults;
     private long _room;
     private long _readRoom;
     private bool _isReading;
@@ -48,9 +46,7 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
 
     public IBufferWriter<byte> OpenResult()
     {
-        var room = Math.Max(_room, ShortBytes);
-        if (_keepsAll)
-            room = Math.Max(room, _maxKept - _kept.Length);
+        var room = rules.RoomForResult(Math.Max(_room, ShortBytes), _maxKept - _kept.Length);
         _kept.OpenResult((int)Math.Min(room, int.MaxValue));
         return _kept;
     }

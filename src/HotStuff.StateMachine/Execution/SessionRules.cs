@@ -1,0 +1,24 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>How the <see cref="ClientTable"/> expires sessions, and what it keeps with their results.</summary>
+internal class SessionRules
+{
+    private static readonly SessionRules Signed = new();
+    private static readonly SessionRules Unsigned = new UnsignedSessionRules();
+
+    public static SessionRules Of(ProtocolLimits limits) => limits.Format.HasSignedCommands ? Signed : Unsigned;
+
+    /// <summary>Such a session must not open, because its eviction would lock out all new sessions.</summary>
+    public virtual bool IsBornAfter(ClientId session, Height height) => session.Birth > height;
+
+    /// <summary>The birth height up to which no session opens again, once this one is evicted.</summary>
+    public virtual long ForgottenBirthAfter(ClientId evicted, long before) => Math.Max(before, evicted.Birth.Number);
+
+    /// <summary>The height and digest that results carry for their receipts.</summary>
+    public virtual Execution? ForReceipts(Execution execution) => execution;
+
+    /// <summary>The size limit of the next result, given the rest of the block's budget and of the batch's retention limit.</summary>
+    public virtual long RoomForResult(long budget, long retainable) => budget;
+}
