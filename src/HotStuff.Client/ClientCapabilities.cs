@@ -28,6 +28,8 @@ public sealed class ClientCapabilities
     /// <summary>The limits of the latest known epoch; null if unknown. The chain's typed format may already be higher.</summary>
     internal Func<ProtocolLimits?> Limits { get; init; } = () => null;
 
+    internal SignedSessions Sessions => SignedSessions.Of(Limits());
+
     /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>
     internal Func<int> MaxCommandBytesEver { get; init; } = () => int.MaxValue;
 

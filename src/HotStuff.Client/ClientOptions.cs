@@ -1,3 +1,4 @@
+using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -42,6 +43,8 @@ public sealed record ClientOptions
 
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = HostRuntime.Default.Time;
+
+    internal SignedSessions Sessions => SignedSessions.Of(Genesis.Limits);
 
     /// <summary>The session id on chains with unsigned commands; null chooses a random one.</summary>
     /// <remarks>

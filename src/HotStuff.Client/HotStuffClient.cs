@@ -162,10 +162,7 @@ public sealed class HotStuffClient : IHotStuffClient
                 IsQuorumAbsent = SlowReplicas.IsQuorumAbsent(replicas),
                 Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
-                // Format 1 cannot open a chain with signed commands. There the claim is false, and would let one replica veto every epoch.
-                WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands
-                    ? []
-                    : [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
+                WithoutEpochs = [.. replicas.All.Where(link => options.Sessions.LacksEpochs(link.Welcome)).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
                     .. next.Configuration.Validators.Select(connection.Addresses.Present)
@@ -249,7 +246,7 @@ public sealed class HotStuffClient : IHotStuffClient
     public async Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        if (!_connection.Format.HasReceipts)
+        if (!_connection.Epochs.Latest.Limits.Format.HasReceipts)
             throw Failures.NoReceipts();
         var request = new ReceiptRequest();
         var result = await _connection.Commands.SubmitAsync(command, request, cancellationToken);
@@ -333,10 +330,7 @@ public sealed class HotStuffClient : IHotStuffClient
     /// </remarks>
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation = default) =>
-        AskAsync(
-            min => _connection.Queries.QueryAsync(query, min, cancellation),
-            _connection.Format.HasQueryHeights ? atLeast : Height.Genesis,
-            cancellation);
+        AskAsync(min => _connection.Queries.QueryAsync(query, min, cancellation), _connection.Sessions.QueryHeight(atLeast), cancellation);
 
     /// <inheritdoc/>
     public async Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
@@ -396,7 +390,7 @@ public sealed class HotStuffClient : IHotStuffClient
             return await SubmitAsync(command, cancellation) is { Status: CommandStatus.Executed } result ? result : null;
         }
         catch (HotStuffClientException exception)
-            when (exception.Reason == ClientFailure.SessionExpired && _connection.Format.ExpiresSessions && !isLast)
+            when (exception.Reason == ClientFailure.SessionExpired && _connection.Sessions.Survives(exception.Reason) && !isLast)
         {
             // The client has begun a new session.
             return null;
@@ -410,8 +404,7 @@ public sealed class HotStuffClient : IHotStuffClient
     private async Task<CommandResult?> TryReadLargeValueAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
         var isKeyValue = _connection.Epochs.Latest.Limits.StateMachine is { } name ? name == MachineNames.KeyValue : _expectsKeyValueStore;
-        return isKeyValue && _connection.Format.HasQueryHeights
-            && command.Span is [(byte)KeyValueOperation.Get or (byte)KeyValueOperation.Scan, ..]
+        return isKeyValue && _connection.Sessions.CanReadByQuery(command.Span)
             && await TryReadAsync(KeyValueCommand.Noop([]), isLast: true, cancellation) is { } ordered
             ? ordered with { Result = (await QueryAsync(command, cancellation)).Result }
             : null;

@@ -10,7 +10,6 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     private const int MaxRefusals = 20;
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
-    private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
 
     private readonly ChainPoller _poller = new(client) { Topic = new ChangesQuery(prefix, After: default, UpTo: 0).Write() };
     private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
@@ -102,7 +101,8 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         {
             // The replicas that responded may only be behind. Those that have executed a new command are not.
             var now = await NowAsync(client, prefix, cancellation);
-            if (now.Number < Place.Height && !await MayBeOutdatedAsync(cancellation))
+            var sessions = ClientCapabilities.Of(client).Sessions;
+            if (now.Number < Place.Height && !await sessions.MayHaveReachedAsync(client, Place.Height, cancellation))
                 throw new OtherHistoryException($"the chain is at height {now.Number}, and has not reached {Place.Height}");
             _mayBeAhead = false;
         }
@@ -110,22 +110,5 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         {
             // The next page repeats the check.
         }
-    }
-
-    /// <summary>
-    /// On chains with unsigned commands, even the height after a new command may come from replicas that are behind, so any replica's
-    /// status counts. Elsewhere it must not, or one liar could hide a restore.
-    /// </summary>
-    private async Task<bool> MayBeOutdatedAsync(CancellationToken cancellation) =>
-        ClientCapabilities.Of(client).Limits() is not { SignedCommands: true }
-        && (await QuorumStatusAsync(cancellation)).Any(status => status?.Executed.Number >= Place.Height);
-
-    /// <summary>Fewer replicas than a quorum may all be behind.</summary>
-    private async Task<IReadOnlyList<NodeStatus?>> QuorumStatusAsync(CancellationToken cancellation)
-    {
-        var statuses = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);
-        return statuses.Count(status => status is null) <= (statuses.Count - 1) / 3
-            ? statuses
-            : throw new HotStuffClientException(ClientFailure.TimedOut, "no quorum reported its status in time");
     }
 }

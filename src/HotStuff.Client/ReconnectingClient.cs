@@ -110,17 +110,13 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         {
             return await use(client);
         }
-        catch (HotStuffClientException exception) when (IsOver(exception.Reason))
+        catch (HotStuffClientException exception) when (!options.Sessions.Survives(exception.Reason))
         {
             // End the session, which also fails the commands that other callers have in flight.
             await EndAsync(client);
             throw;
         }
     }
-
-    // Whether a failure requires a new client. On a chain whose sessions expire, the client renews its session itself.
-    private bool IsOver(ClientFailure reason) => reason == ClientFailure.Closed
-        || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.Format.ExpiresSessions);
 
     private async Task EndAsync(HotStuffClient? client)
     {

@@ -27,9 +27,6 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>Every replica can prove single commands of a batch, so that a command with a receipt needs no batch of its own.</summary>
     public bool HasReceiptTrees => signedCommands && typedFormat >= 3;
 
-    /// <summary>A client can demand a minimum height for a query.</summary>
-    public bool HasQueryHeights => signedCommands;
-
     /// <summary>With <c>tls = auto</c>, a failed TLS handshake falls back to plaintext, because format 1 has no TLS.</summary>
     public bool AllowsPlaintextFallback => !signedCommands;
 

@@ -102,8 +102,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one replica vetoes epochs by claiming data format 1",
             "src/HotStuff.Client/HotStuffClient.cs",
-            "WithoutEpochs = options.Genesis.Limits.Format.HasSignedCommands",
-            "WithoutEpochs = options.Genesis is null",
+            "options.Sessions.LacksEpochs(",
+            "new UnsignedSessions().LacksEpochs(",
             ["nodes: liars,reconfigure"],
             ["Recovers"]),
         new(
@@ -123,8 +123,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one replica's claim hides from a watch that it is above the chain's height",
             "src/HotStuff.Client/KeyValueWatch.cs",
-            "ClientCapabilities.Of(client).Limits() is not { SignedCommands: true }",
-            "client is not null",
+            "ClientCapabilities.Of(client).Sessions",
+            "ClientCapabilities.Of(null).Sessions",
             ["nodes: liars,reconfigure"],
             ["Recovers"]) { FirstSeed = 170 },
         new(

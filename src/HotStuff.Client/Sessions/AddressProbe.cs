@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using HotStuff.ClientProtocol;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
@@ -19,16 +18,15 @@ internal sealed class AddressProbe(ClientOptions options, Validator replica, IId
 
     private async Task<bool> GreetAsync(CancellationToken cancellation)
     {
-        var (genesis, format) = (options.Genesis, options.Genesis.Limits.Format);
-        // A random id, so that the probe does not take over the client's session.
-        ClientId? client = format.HasSignedCommands ? null : new ClientId((UInt128)options.Runtime.RandomBelow(int.MaxValue) + 1);
+        var (genesis, sessions) = (options.Genesis, options.Sessions);
+        var client = sessions.NewProbeId(options.Runtime);
         FrameConnection? connection = null;
         try
         {
             connection = new FrameConnection(await _dialer.ConnectAsync(replica, cancellation));
             var welcome = await connection.GreetAsync(genesis, client, options.Runtime, cancellation);
             return _dialer.Doubt is null && welcome.Replica == replica.Replica.Index
-                && (!format.AuthenticatesConnections || connection.IsLastFrameSignedBy(replica.Replica, keys, genesis.ChainId));
+                && (!sessions.NeedsSignature(FrameType.Welcome) || connection.IsLastFrameSignedBy(replica.Replica, keys, genesis.ChainId));
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException or OperationCanceledException)
         {

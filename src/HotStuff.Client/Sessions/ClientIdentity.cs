@@ -6,8 +6,8 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>A session's identity: a fresh key with signed commands, otherwise a number. Only <see cref="Client"/> is thread-safe.</summary>
-internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, ClientId number, Lazy<ClientSigner>? key) : IDisposable
+/// <summary>A session's identity, which is a fresh key. Only <see cref="Client"/> is thread-safe.</summary>
+internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDisposable
 {
     /// <summary>
     /// Validity of a batch in blocks, so that replicas eventually drop abandoned commands. At a few thousand blocks per second it lasts
@@ -15,72 +15,57 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
     /// </summary>
     internal const long Lifetime = 1_000_000;
 
-    /// <summary>The session id. A signed session fixes it at first use.</summary>
-    public ClientId Client => Signer?.Client ?? number;
+    // The birth height is that of the first use, because replicas reject new sessions that were born before an evicted one.
+    private readonly Lazy<ClientSigner> _key = new(() => ClientSigner.Create(
+        options.Genesis.ChainId,
+        new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)),
+        options.Runtime.RandomBytes(32),
+        heights.History));
 
-    public int SegmentOverhead => CommandSegment.HeaderSize + (key is null ? 0 : SegmentProof.Size);
+    /// <summary>The session id, which is fixed at its first use.</summary>
+    public virtual ClientId Client => Signer.Client;
 
-    private ClientSigner? Signer => key?.Value;
+    public virtual int SegmentOverhead => CommandSegment.HeaderSize + SegmentProof.Size;
 
-    public static ClientIdentity Unsigned(ClientOptions options, ChainHeights heights) =>
-        new(options.Genesis.ChainId, heights, options.ClientId ?? new ClientId(options.Runtime.RandomNumber()), null);
+    private ClientSigner Signer => _key.Value;
 
-    /// <summary>
-    /// Creates a session whose birth height is the height at its first use, because replicas reject new sessions with a birth height below
-    /// that of an evicted one.
-    /// </summary>
-    public static ClientIdentity Signed(ClientOptions options, ChainHeights heights)
-    {
-        var chain = options.Genesis.ChainId;
-        return new ClientIdentity(chain, heights, default, new Lazy<ClientSigner>(CreateKey));
+    private ChainId Chain => options.Genesis.ChainId;
 
-        ClientSigner CreateKey() => ClientSigner.Create(
-            chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)), options.Runtime.RandomBytes(32), heights.History);
-    }
-
-    /// <summary>Whether replicas in that history accept the session. Unsigned sessions belong to all.</summary>
-    public bool IsOf(Digest history) => Signer is null || Signer.HistoryId == history;
-
-    /// <summary>Signs the replica's nonce to open the session; null for unsigned sessions, which Hello opens.</summary>
-    public OpenSession? Open(ReplicaId replica, ByteString nonce) =>
-        Signer is { } signer ? HandshakeMessages.OpenSession(chain, replica, signer, nonce) : null;
+    /// <summary>Opens the session by signing the replica's nonce, unless the replica is in another history.</summary>
+    public virtual bool TryOpen(ReplicaId replica, Welcome welcome, FrameSender sender) =>
+        Signer.HistoryId == WireValues.History(welcome.HistoryId)
+        && sender.TrySend(FrameType.OpenSession, HandshakeMessages.OpenSession(Chain, replica, Signer, welcome.Nonce));
 
     /// <summary>Completes a batch with its commands at offset <see cref="SegmentOverhead"/>.</summary>
-    public PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
+    public virtual PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
     {
-        if (Signer is null)
-        {
-            CommandSegment.WriteHeader(encoded.Span, Client, firstSequence, count, encoded.Length - CommandSegment.HeaderSize);
-            return new PendingSegment(firstSequence, count, Message(encoded), now);
-        }
-
         var validUntil = ReceiptMark.ValidUntil(heights.Known.Number + Lifetime, wantsReceipts);
-        var commands = CommandSegment.Sign(encoded.Span, chain, Signer, firstSequence, count, validUntil);
+        var commands = CommandSegment.Sign(encoded.Span, Chain, Signer, firstSequence, count, validUntil);
         return new PendingSegment(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
     }
 
     /// <summary>Signs a batch again as its expiry nears.</summary>
     /// <remarks>A false <paramref name="stated"/> height is harmless: commands that stay valid too long still execute only once.</remarks>
-    public void Refresh(PendingSegment segment, Height stated = default)
+    public virtual void Refresh(PendingSegment segment, Height stated = default)
     {
         var height = Math.Max(heights.Known.Number, Math.Min(stated.Number, long.MaxValue / 4));
-        if (Signer is null || segment.ValidUntil.Number - height > Lifetime / 2)
+        if (segment.ValidUntil.Number - height > Lifetime / 2)
             return;
 
         // Copy, because the earlier message may still be queued.
         var encoded = segment.Message.Segment.ToByteArray();
         segment.ValidUntil = ReceiptMark.ValidUntil(height + Lifetime, ReceiptMark.IsIn(segment.ValidUntil));
-        CommandSegment.Sign(encoded, chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
+        CommandSegment.Sign(encoded, Chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
         segment.Message = Message(encoded);
     }
 
     public void Dispose()
     {
-        if (key is { IsValueCreated: true })
-            key.Value.Dispose();
+        if (_key.IsValueCreated)
+            Signer.Dispose();
     }
 
-    private static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Segment = UnsafeByteOperations.UnsafeWrap(encoded) };
+    protected static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Segment = UnsafeByteOperations.UnsafeWrap(encoded) };
 }
 
 /// <summary>Collects commands with consecutive sequence numbers into one encoded <see cref="CommandSegment"/>.</summary>

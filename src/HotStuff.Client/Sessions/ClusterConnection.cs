@@ -30,9 +30,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
         _witnessed = new WitnessedEpochs(options);
         var trusted = _witnessed.Chain;
         _heights = new ChainHeights(genesis.Committee);
-        var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(options, _heights);
-        UnsignedClient = identity?.Client;
-        Links = new LinkPool(options, ReadGuide(options), UnsignedClient, this);
+        var identity = Sessions.NewHelloSession(options, _heights);
+        HelloSession = identity?.Client;
+        Links = new LinkPool(options, ReadGuide(options), HelloSession, this);
         Addresses = new AddressResolver(options, Links);
         _epochTracker = new EpochTracker(_witnessed, Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
@@ -53,8 +53,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public HostRuntime Runtime => _options.Runtime;
 
-    /// <summary>The id for Hello; null if commands are signed.</summary>
-    public ClientId? UnsignedClient { get; }
+    /// <summary>The session that each Hello opens; null if <see cref="BeginAsync"/> opens the first one.</summary>
+    public ClientId? HelloSession { get; }
 
     public LinkPool Links { get; }
 
@@ -81,7 +81,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     /// <summary>The fatal error if f+1 replicas have another chain or protocol version, or if histories conflict.</summary>
     private Exception? Hopeless => _enough.Task.Exception?.InnerException;
 
-    public ChainFormat Format => _options.Genesis.Limits.Format;
+    public SignedSessions Sessions => _options.Sessions;
 
     /// <summary>Waits until f+1 replicas are connected and commands may be submitted.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
@@ -96,12 +96,12 @@ internal sealed class ClusterConnection : IAsyncDisposable
             throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems, Advice);
         }
 
-        if (!Format.HasSignedCommands)
+        if (HelloSession is not null)
             return;
         await Task.WhenAny(Runtime.Relay(_quorum.Task), Runtime.Relay(Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation)));
         cancellation.ThrowIfCancellationRequested();
         Commands.RefreshGrant();
-        Commands.Begin(ClientIdentity.Signed(_options, _heights));
+        Commands.Begin(new ClientIdentity(_options, _heights));
         // Open the session now, because replicas announce new epochs only to open sessions.
         Commands.Open();
         await Commands.WaitForSessionAsync(Commands.Begun, cancellation);

@@ -84,8 +84,6 @@ internal sealed class CommandPipeline : IDisposable
 
     private Committee Committee => _links.Current.Committee;
 
-    private ChainFormat Format => _options.Genesis.Limits.Format;
-
     public ClientStatistics Statistics()
     {
         lock (_lock)
@@ -239,7 +237,7 @@ internal sealed class CommandPipeline : IDisposable
             }
 
             var position = _links.Current.PositionOf(link);
-            if (position < 0 || (Format.HasSignedCommands && WireValues.Digest(rejected.Commands) != segment.Commands))
+            if (position < 0 || !_options.Sessions.IsAbout(rejected, segment))
                 return;
             _sender.TryPostpone(segment, link, TimeSpan.Zero);
             if (rejected.Rights is not null)
@@ -354,9 +352,9 @@ internal sealed class CommandPipeline : IDisposable
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            if (!Format.ExpiresSessions || _batcher.Identity is null || _admission.ClosedBy is not null)
+            if (_batcher.Identity is null || _admission.ClosedBy is not null)
                 return;
-            _sessions.Renew(deliveries);
+            _options.Sessions.OnExpired(_sessions, deliveries);
             _admission.Admit();
         }
 
@@ -467,8 +465,8 @@ internal sealed class CommandPipeline : IDisposable
 
             if (_window.InFlight < inFlight)
                 _batcher.NoteAnswered(inFlight);
-            if (_window.IsSpent && Format.ExpiresSessions)
-                _sessions.Renew(deliveries);
+            if (_window.IsSpent)
+                _options.Sessions.OnExpired(_sessions, deliveries);
             _admission.Admit();
         }
 
@@ -514,7 +512,7 @@ internal sealed class CommandPipeline : IDisposable
     private void TakeHeight(ReplicaLink link)
     {
         // A salvage may have rolled the chain back below an earlier epoch's height.
-        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch
+        if (link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch
             && !_links.Current.IsInOtherHistory(link))
         {
             _heights.Report(_links.Current.PositionOf(link), WireValues.Height(welcome.Height));
@@ -563,10 +561,7 @@ internal sealed class CommandPipeline : IDisposable
             return;
 
         _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
-        if (Format.ExpiresSessions)
-            _sessions.Renew(deliveries);
-        else
-            _admission.ClosedBy ??= Failures.Gap(segment.FirstSequence, segment.Count);
+        _options.Sessions.OnGap(_sessions, segment, deliveries);
         _admission.Admit();
     }
 }

@@ -38,9 +38,8 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         {
             throw new IOException(check.Problem is { } problem ? $"it {problem}" : ReplicaTls.WhyNot(exception), exception);
         }
-        catch (IOException exception) when (mode == TlsMode.Auto && genesis.Limits.Format.AllowsPlaintextFallback)
+        catch (IOException exception) when (SignedSessions.Of(genesis.Limits).FallsBackToPlaintext(mode))
         {
-            // Replicas of data format 1 mistake the handshake for an oversized frame.
             _plainSince = time.GetTimestamp();
             throw new IOException("it does not seem to support TLS", exception);
         }

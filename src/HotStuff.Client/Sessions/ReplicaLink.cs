@@ -26,6 +26,7 @@ internal sealed class ReplicaLink(
 
     private volatile Validator _validator = validator;
     private readonly Genesis _genesis = options.Genesis;
+    private readonly SignedSessions _sessions = options.Sessions;
     private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, keys, options.TimeProvider, options.Runtime);
     private readonly TimeProvider _time = options.TimeProvider;
     private volatile Attempts _attempts = new();
@@ -100,8 +101,6 @@ internal sealed class ReplicaLink(
 
     public long Malformed { get; private set; }
 
-    private bool IsAuthenticated => _genesis.Limits.Format.AuthenticatesConnections;
-
     /// <summary>The send queue of the current connection; null unless the link is up.</summary>
     public FrameSender? Sender => _connection?.Sender;
 
@@ -137,10 +136,8 @@ internal sealed class ReplicaLink(
     /// <summary>Opens a session, if connected in the session's history. All later commands must belong to it.</summary>
     public void Open(ClientIdentity identity)
     {
-        if (_connection is not { } connection)
-            return;
-        connection.HasSession = identity.IsOf(WireValues.History(connection.Welcome.HistoryId))
-            && (identity.Open(Replica, connection.Welcome.Nonce) is not { } open || connection.Sender.TrySend(FrameType.OpenSession, open));
+        if (_connection is { } connection)
+            connection.HasSession = identity.TryOpen(Replica, connection.Welcome, connection.Sender);
     }
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -174,7 +171,7 @@ internal sealed class ReplicaLink(
         var sender = new FrameSender(MaxQueuedBytes) { AcceptsOneOversized = true };
         var sending = Task.CompletedTask;
         Refusal = null;
-        _nonce = IsAuthenticated ? ConnectionStatements.NewNonce(options.Runtime) : ByteString.Empty;
+        _nonce = _sessions.NewNonce(options.Runtime);
         try
         {
             await using var connection = await _dialer.ConnectAsync(_validator, handshaking.Token);
@@ -267,15 +264,10 @@ internal sealed class ReplicaLink(
         }
     }
 
-    /// <summary>Requires the replica's signature on chains with signed commands.</summary>
-    /// <remarks>
-    /// Results, pushes, epochs and addresses are exempt, since they have their own proofs. Postponements and heartbeats only cause delay.
-    /// A rejected connection has the same effect as a failed one.
-    /// </remarks>
+    /// <summary>Checks the replica's signature where a frame needs one. A postponement needs none, since it only causes delay.</summary>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
-        if (!IsAuthenticated || type is FrameType.Push or FrameType.Heartbeat
-            || type is FrameType.Refused or FrameType.Replies or FrameType.EpochBegan or FrameType.Handovers or FrameType.AddressNotices)
+        if (!_sessions.NeedsSignature(type))
             return HandleMessage(type, bytes, sender);
         if (type == FrameType.Rejected && IsUp && Frame.TryParse(Parsers.Rejected, bytes, out var rejected) && rejected.IsPostponement())
         {
@@ -313,11 +305,8 @@ internal sealed class ReplicaLink(
     /// <summary>Called after each reply, so that an idle connection costs the replica no signatures.</summary>
     private void OfferKey()
     {
-        if (IsAuthenticated && Welcome is { ExchangesKeys: true } && ReplyKeys.TryOffer() is { } offer
-            && !TrySend(FrameType.KeyExchange, offer))
-        {
+        if (_sessions.ExchangesKeys(Welcome) && ReplyKeys.TryOffer() is { } offer && !TrySend(FrameType.KeyExchange, offer))
             ReplyKeys.WithdrawOffer();
-        }
     }
 
     /// <summary>Lets an unauthenticated replica do nothing but prove a later epoch, in which it may have another key.</summary>
@@ -397,7 +386,7 @@ internal sealed class ReplicaLink(
     private bool Accept(Welcome welcome, FrameSender sender)
     {
         var isOther = welcome.Replica != Replica.Index || (welcome.Epoch == 0 && welcome.N != _genesis.Committee.Size);
-        if (isOther || (IsAuthenticated && welcome.Nonce.Length != ConnectionStatements.NonceSize))
+        if (isOther || !_sessions.IsComplete(welcome))
             return false;
 
         Problem = "connected";

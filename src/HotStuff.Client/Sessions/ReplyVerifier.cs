@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Decodes a replica's replies and verifies their signature or HMAC. Thread-safe, so that links verify in parallel.</summary>
-/// <param name="options">Supplies the chain id, the data format and the size of the window.</param>
+/// <param name="options">Supplies the rules of sessions and the size of the window.</param>
 /// <param name="isNeeded">Whether any result is for an undecided command. If not, the costly verification is skipped.</param>
 /// <param name="findSent">Finds the undecided batch with exactly the sequence numbers of some results.</param>
 internal sealed class ReplyVerifier(
@@ -17,8 +17,6 @@ internal sealed class ReplyVerifier(
     public long NotNeeded => Interlocked.Read(ref _notNeeded);
 
     public long BadSignatures => Interlocked.Read(ref _badSignatures);
-
-    private bool HasReceipts => options.Genesis.Limits.Format.HasReceipts;
 
     /// <summary>Returns the results if they are needed, and a validator of <paramref name="current"/> signed them in that epoch.</summary>
     public VerifiedReplies? Verify(EpochLinks current, ReplicaLink link, ClientIdentity identity, Replies replies)
@@ -42,11 +40,7 @@ internal sealed class ReplyVerifier(
             return null;
         }
 
-        Digest[] digests = tree is not null ? [tree.Digest] : HasReceipts ? Array.ConvertAll(batch, results => results.ToReceipt()) : [];
-        var chain = options.Genesis.ChainId;
-        var statement = HasReceipts
-            ? SignedBytes.Reply(chain, current.Epoch, link.Replica, identity.Client, ReceiptDigests.OfList(digests))
-            : SignedBytes.Reply(chain, link.Replica, identity.Client, SegmentResults.DigestOf(batch));
+        var (statement, digests) = options.Sessions.StatementOf(current.Committee, link.Replica, identity.Client, batch, tree);
         if (!link.IsAuthentic(current.Committee.Scope.Bind(statement), replies.Signature, replies.Mac))
         {
             Interlocked.Increment(ref _badSignatures);
@@ -75,9 +69,7 @@ internal sealed class ReplyVerifier(
         var batch = new SegmentResults[replies.Segments.Count];
         for (var i = 0; i < batch.Length; i++)
         {
-            var segment = replies.Segments[i];
-            var results = HasReceipts ? WireValues.SignedResults(client, segment) : WireValues.Results(client, segment);
-            if (results is null)
+            if (options.Sessions.ReadResults(client, replies.Segments[i]) is not { } results)
                 return null;
             batch[i] = results;
         }

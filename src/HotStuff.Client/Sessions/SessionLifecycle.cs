@@ -15,9 +15,6 @@ internal sealed class SessionLifecycle(
     AdmissionQueue admission,
     GrantPresenter grants)
 {
-    // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions per second.
-    private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(10);
-
     private readonly TimeProvider _time = options.TimeProvider;
     private long _usedAt;
     private (Task Done, Epoch Epoch) _presented = (Task.CompletedTask, default);
@@ -57,13 +54,15 @@ internal sealed class SessionLifecycle(
         BeginNext();
     }
 
+    /// <summary>Ends the session without a successor, so that all further commands fail.</summary>
+    public void Close(HotStuffClientException reason) => admission.ClosedBy ??= reason;
+
     /// <summary>
     /// Renews an idle session that replicas may have evicted. New commands wait. None is in flight, so none executes twice.
     /// </summary>
     public void RenewIfIdle()
     {
-        var mayExpire = options.Genesis.Limits.Format.ExpiresSessions;
-        if (!mayExpire || admission.IsPaused || !window.IsEmpty || _time.GetElapsedTime(_usedAt) < MaxIdle)
+        if (admission.IsPaused || !window.IsEmpty || _time.GetElapsedTime(_usedAt) < options.Sessions.MaxIdle)
             return;
         admission.IsPaused = true;
         Begun = Observed(RenewAfterIdleAsync(Task.CompletedTask));
@@ -173,7 +172,7 @@ internal sealed class SessionLifecycle(
     {
         window.Restart();
         var old = batcher.Identity;
-        Begin(ClientIdentity.Signed(options, heights));
+        Begin(new ClientIdentity(options, heights));
         old?.Dispose();
         // Answers to linearizable queries name the session, also for a client that sends no commands.
         batcher.OpenSession();

@@ -13,8 +13,8 @@ internal sealed class GeneratedIds(IHotStuffClient client)
 
     public byte[] Next(DateTimeOffset now)
     {
-        // Slots rely on each submission running at most once. An application's wrapper might repeat one, and so might unsigned sessions.
-        if (_capabilities.Source == client && _capabilities.Limits() is { TypedFormat: >= 3, SignedCommands: true })
+        // Slots rely on each submission running at most once. An application's wrapper might repeat one.
+        if (_capabilities.Source == client && _capabilities.Sessions.RunsAtMostOnce && _capabilities.Limits() is { TypedFormat: >= 3 })
             return _free.TryPop(out var free) ? free : SlotId.New(_capabilities.Runtime);
 
         // With ascending ids, only a few pages of an incremental snapshot change. The rest is unpredictable, or another client could take
