@@ -41,10 +41,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             return Refuse(Refused.Types.Reason.WrongVersion, ClientDisconnect.WrongVersion, text);
         }
 
-        if (WireValues.Digest(hello.ChainId) is not { } chain)
-            return ClientDisconnect.BadMessage;
-        var client = WireValues.Client(hello.ClientId);
-        if (options.Signatures is not null ? hello.Nonce.Length != ConnectionStatements.NonceSize : client is null)
+        if (WireValues.Digest(hello.ChainId) is not { } chain || !options.Clients.IsComplete(hello))
             return ClientDisconnect.BadMessage;
         if (chain != options.Committee.Chain.Hash)
             return Refuse(
@@ -115,19 +112,9 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         };
         if (hello.KnownEpochs > 0 && options.Epochs?.History is { } history)
             welcome.History.AddRange(HistoryMarks.Of(history(), committee.Epoch, WireValues.Epoch(hello.KnownEpochs - 1)));
-        if (options.Signatures is { } signatures)
-        {
-            outbox.ClientNonce = hello.Nonce;
-            MarksReceipts = hello.MarksReceipts;
-            if (hello.TakesQueryReplies)
-                outbox.BatchAnswers();
-            _nonce = ConnectionStatements.NewNonce(options.Runtime);
-            welcome.Height = (ulong)signatures.Height().Number;
-            welcome.Nonce = _nonce;
-            welcome.ExchangesKeys = true;
-            welcome.ServesLatest = options.ReadIndex is not null;
-            welcome.PushesChanges = options.Subscribed is not null;
-        }
+        options.Clients.Negotiate(options, hello, welcome, outbox);
+        _nonce = welcome.Nonce;
+        MarksReceipts = hello.MarksReceipts && welcome.ExchangesKeys;
 
         outbox.TrySendSigned(FrameType.Welcome, welcome);
         outbox.SendsHeartbeats = welcome.SendsHeartbeats;

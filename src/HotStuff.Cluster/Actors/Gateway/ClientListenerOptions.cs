@@ -96,6 +96,8 @@ public sealed record ClientListenerOptions
 
     internal BackupReaders? Backups { get; init; }
 
+    internal SignedClients Clients => SignedClients.Of(Limits.Format);
+
     internal ProtocolLimits CurrentLimits => Epochs?.Current.Limits ?? Limits;
 
     /// <summary>The maximum query size in bytes. Clients apply the same limit.</summary>

@@ -100,12 +100,7 @@ internal sealed class ClientOutbox(
         };
         if (rejected.IsPostponement())
             return TrySend(FrameType.Rejected, rejected);
-        if (options.Signatures is { } signatures)
-        {
-            rejected.Height = (ulong)signatures.Height().Number;
-            rejected.Commands = WireValues.ToWire(segment.BodyDigest);
-        }
-
+        options.Clients.Bind(options, rejected, segment);
         return TrySendSigned(FrameType.Rejected, rejected);
     }
 
@@ -146,8 +141,7 @@ internal sealed class ClientOutbox(
         if (answer.Result.Length + digest.Length > ExecutionRules.MaxAnswerBytes)
             answer = answer with { Result = QueryFailures.AnswerTooLarge, Outcome = QueryOutcome.Failed };
 
-        // Clients that do not sign their commands cannot parse a failure.
-        if (options.Signatures is null && answer.Outcome != QueryOutcome.Answered)
+        if (!options.Clients.CanParse(answer.Outcome))
             return false;
         var reply = new QueryReply
         {
@@ -214,11 +208,8 @@ internal sealed class ClientOutbox(
     /// <summary>Sends a message with this replica's signature where clients expect one.</summary>
     public bool TrySendSigned(FrameType type, IMessage message)
     {
-        if (options.Signatures is not { } signatures)
-            return TrySend(type, message);
-        var signed = ConnectionStatements.Sign(signatures.Signer, options.Committee.Chain, ClientNonce, type, message);
-        if (!signed.Signature.IsEmpty)
-            return TrySend(FrameType.Signed, signed);
+        if (options.Clients.TrySign(options, ClientNonce, type, message) is { } signed)
+            return TrySend(signed.Type, signed.Message);
         // The signer is unavailable. The client will reconnect or try another replica.
         disconnect(ClientDisconnect.Closed);
         return false;

@@ -53,22 +53,14 @@ internal sealed class ConnectedClients(GatewaySetup setup, Action<ClientId> adde
         ForgetIfIdle(client);
     }
 
-    /// <summary>
-    /// Subscribes one more connection to the client's results, so an impostor cannot displace an existing one. At the limit, an
-    /// authenticated client loses its oldest subscription. Without authentication, the new connection then gets only the results of its own
-    /// commands.
-    /// </summary>
+    /// <summary>Subscribes one more connection to the client's results.</summary>
     public void Connect(ClientId id, ClientConnection connection)
     {
         var connections = GetOrAdd(id, connection.Address).Connections;
-        if (connections.Count == MaxConnections)
-        {
-            if (!setup.Format.AuthenticatesConnections)
-                return;
-            connections.RemoveAt(0);
-        }
-
-        connections.Add(connection);
+        if (connections.Count < MaxConnections)
+            connections.Add(connection);
+        else
+            SignedClients.Of(setup.Format).AddBeyondLimit(connections, connection);
     }
 
     public void Disconnect(GatewayClient client, ClientConnection connection)

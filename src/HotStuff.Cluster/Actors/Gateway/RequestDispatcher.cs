@@ -24,9 +24,6 @@ internal sealed class RequestDispatcher(
     /// <summary>The requests that a connection pays for before it is read, so that it waits only once.</summary>
     public const int HandshakeRequests = 3;
 
-    // Minimum remaining validity of commands, in blocks. That is at least a few seconds, enough for a leader to order them.
-    private const long MinLife = 10_000;
-
     private const int MaxNotices = 4 * Committee.MaxSize;
 
     // A low limit on epoch proposals suffices, because operators propose epochs rarely.
@@ -58,10 +55,9 @@ internal sealed class RequestDispatcher(
             connection.ChargeOverhead(Price.OfRequest(message.Length));
         return (type, handshake.IsWelcome) switch
         {
+            _ when !options.Clients.MayRequest(type) => ClientDisconnect.BadMessage,
             (FrameType.Hello, false) when Frame.TryParse(Parsers.Hello, message, out var hello) => OnHello(hello),
-            (FrameType.OpenSession, true)
-                when options.Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
-                OnOpenSession(open, signatures),
+            (FrameType.OpenSession, true) when Frame.TryParse(Parsers.OpenSession, message, out var open) => OnOpenSession(open),
             (FrameType.KeyExchange, true) when handshake.MarksReceipts && Frame.TryParse(Parsers.KeyExchange, message, out var offer) =>
                 handshake.ExchangeKeys(offer),
             (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) =>
@@ -104,17 +100,16 @@ internal sealed class RequestDispatcher(
     {
         if (handshake.Greet(hello) is { } reason)
             return reason;
-        // A client that does not sign its commands has no key to prove, so its Hello opens the session.
-        if (options.Signatures is null && WireValues.Client(hello.ClientId) is { } client)
+        if (options.Clients.SessionOpenedBy(hello) is { } client)
             BeginSession(client);
         return null;
     }
 
-    private ClientDisconnect? OnOpenSession(OpenSession open, ClientSignatures signatures)
+    private ClientDisconnect? OnOpenSession(OpenSession open)
     {
         if (WireValues.Client(open.ClientId) is not { } client)
             return ClientDisconnect.BadMessage;
-        if (handshake.Authenticate(client, open, signatures.Keys) is { } reason)
+        if (handshake.Authenticate(client, open, options.Signatures!.Keys) is { } reason)
             return reason;
         if (!_hasSession || client != Client)
             BeginSession(client);
@@ -147,18 +142,15 @@ internal sealed class RequestDispatcher(
             return null;
         }
 
-        if (options.Signatures is { } signatures)
+        if (options.Clients.ExpiresSoon(options, segment))
         {
-            if (segment.ValidUntil.Number - signatures.Height().Number <= MinLife)
-            {
-                outbox.RejectAsExpired(segment);
-                return null;
-            }
-
-            // Each client's signatures are verified on its connection's thread, not in a shared actor.
-            if (signatures.Verifier.Verify(new Unverified<CommandSegment>(segment)).Value is null)
-                return ClientDisconnect.BadSignature;
+            outbox.RejectAsExpired(segment);
+            return null;
         }
+
+        // Each client's signatures are verified on its connection's thread, not in a shared actor.
+        if (!options.Clients.IsAuthentic(options, segment))
+            return ClientDisconnect.BadSignature;
 
         credit.Take(segment.Count, segment.Encoded.Length);
         if (submit.Retry)
@@ -190,7 +182,7 @@ internal sealed class RequestDispatcher(
         else if (!request.LatestNonce.IsEmpty)
             OnLatestQuery(request);
         else
-            handler.Queried(connection, id, query, options.Signatures is null ? Height.Genesis : WireValues.Height(request.LeastHeight));
+            handler.Queried(connection, id, query, options.Clients.MinHeightOf(request));
         return null;
     }
 
@@ -204,7 +196,7 @@ internal sealed class RequestDispatcher(
 
     private ClientDisconnect? OnSubscribe(Subscribe request)
     {
-        if (options is not { Signatures: not null, Subscribed: { } subscribed } || request.Topic.Length > options.MaxQueryBytes)
+        if (options.Subscribed is not { } subscribed || request.Topic.Length > options.MaxQueryBytes)
             return ClientDisconnect.BadMessage;
         credit.TakeQuery();
         if (connection.WaitingQueries.TryBegin(request.Topic.Length))

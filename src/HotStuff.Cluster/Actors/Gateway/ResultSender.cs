@@ -14,6 +14,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
     /// <summary>Frame bytes per client batch, in addition to its results.</summary>
     private const int ReplyOverhead = 80;
 
+    private readonly SignedClients _clients = SignedClients.Of(format);
     private IReplicaSigner _signer = signer;
     private ChainFormat _format = format;
     private SigningScope _scope = scope;
@@ -34,9 +35,8 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
 
     public void Send(List<SegmentResults> results, List<ClientConnection> recipients)
     {
-        // A client that marks no batches may make a receipt of any reply.
         var areMarked = recipients.TrueForAll(connection => connection.MarksReceipts);
-        var byReceipts = results.ToLookup(batch => areMarked ? batch.MarkedBatch is not null : _format.HasReceipts);
+        var byReceipts = results.ToLookup(batch => areMarked ? batch.MarkedBatch is not null : _clients.NeedsReceiptsIfUnmarked);
         foreach (var frame in Frames(byReceipts[false], int.MaxValue))
             SendFrame(frame, recipients, isForReceipts: false, tree: null);
 
@@ -71,7 +71,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
 
     private void SendFrame(List<SegmentResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree)
     {
-        var statement = StatementOf(frame, tree);
+        var statement = _scope.Bind(_clients.StatementOf(_scope.Chain, Epoch, _signer.Replica, frame, tree));
         Signature? signature = null;
         foreach (var connection in recipients)
         {
@@ -86,13 +86,5 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
 
         if (signature != Signature.None)
             traces?.Replied(frame);
-    }
-
-    private byte[] StatementOf(List<SegmentResults> frame, ReceiptTree? tree)
-    {
-        if (!_format.HasReceipts)
-            return _scope.Bind(SignedBytes.Reply(_scope.Chain, _signer.Replica, frame[0].Client, SegmentResults.DigestOf(frame)));
-        var digest = tree is null ? SegmentResults.ReceiptsOf(frame) : ReceiptDigests.OfList([tree.Digest]);
-        return _scope.Bind(SignedBytes.Reply(_scope.Chain, Epoch, _signer.Replica, frame[0].Client, digest));
     }
 }
