@@ -51,7 +51,7 @@ public sealed partial class ConsensusActor
         {
             Replica = Replica,
             Verifier = Verifier,
-            Epochs = null,
+            Epochs = new SingleEpoch(Verifier),
             Driver = default,
             Store = Store,
             Backend = HeapState.Unused,

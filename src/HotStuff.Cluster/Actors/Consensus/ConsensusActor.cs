@@ -113,7 +113,7 @@ public sealed partial class ConsensusActor : UntypedActor
                 break;
             case OtherEpoch other:
                 _setup.Counters.Refused(Refusal.WrongEpoch);
-                _setup.Epochs?.OnOther(other, _interpreter.Peers);
+                _setup.Epochs.OnOther(other, _interpreter.Peers);
                 break;
             case WriterActor.Written:
                 OnWritten();
@@ -122,11 +122,11 @@ public sealed partial class ConsensusActor : UntypedActor
                 _interpreter.Run(due.Effect);
                 break;
             case RefreshPeers:
-                _setup.Epochs?.RefreshPeers();
+                _setup.Epochs.RefreshPeers();
                 break;
             case ClientEvent client:
                 if (client.Event.PassedOn)
-                    _setup.Epochs?.OnForwarded(client.Event, _interpreter.Peers);
+                    _setup.Epochs.OnForwarded(client.Event, _interpreter.Peers);
                 Process(client.Event);
                 break;
             case ReplicaEvent happened:
@@ -148,7 +148,7 @@ public sealed partial class ConsensusActor : UntypedActor
     }
 
     private bool MayFollow(PeerEvent peer) => peer.Event is not ReplicaEvent.EpochEndReceived { End.Value: var end }
-        || _setup.Epochs?.OnEnd(end, ((IOwnedTraffic)peer).Owner?.Peer, _interpreter.Peers) != false;
+        || _setup.Epochs.OnEnd(end, ((IOwnedTraffic)peer).Owner?.Peer, _interpreter.Peers);
 
     /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
     private void OnLocalEvent(ReplicaEvent happened, IActorRef? sender)
@@ -167,8 +167,8 @@ public sealed partial class ConsensusActor : UntypedActor
         var root = fetched.Root.Value;
         if (_setup.Replica.Admits(fetched))
             Process(fetched);
-        else if (_setup.Epochs is { } epochs && epochs.MayEnterAt(fetched))
-            EnterFrom(fetched, epochs);
+        else if (_setup.Epochs.MayEnterAt(fetched))
+            EnterFrom(fetched);
         else
             _setup.Sync.Tell(new SyncInput.SnapshotRejected(root.Id));
     }
@@ -176,7 +176,7 @@ public sealed partial class ConsensusActor : UntypedActor
     // Before any message of a peer, which could lead the replica onto an abandoned branch.
     private void ApplyKnownEnd()
     {
-        if (_setup.Epochs?.KnownEnd is { } end)
+        if (_setup.Epochs.KnownEnd is { } end)
             Step(new ReplicaEvent.EndCertificateFormed(end));
     }
 
@@ -270,7 +270,7 @@ public sealed partial class ConsensusActor : UntypedActor
             var authenticated = new ReplicaEvent.PeerProven(peer);
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
-            _setup.Epochs?.RemindOfRestores(peer, _interpreter.Peers);
+            _setup.Epochs.RemindOfRestores(peer, _interpreter.Peers);
         }
 
         DrainFollowUps();
@@ -285,7 +285,7 @@ public sealed partial class ConsensusActor : UntypedActor
             Step(new ReplicaEvent.PeerLost(peer));
     }
 
-    private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint, ReplicaEpochs epochs)
+    private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint)
     {
         // A write in flight would overwrite the new epoch's safety record with the old one.
         if (_group is { IsEmpty: false })
@@ -294,7 +294,7 @@ public sealed partial class ConsensusActor : UntypedActor
             return;
         }
 
-        var next = epochs.EnterAtCheckpoint(checkpoint.Root.Value);
+        var next = _setup.Epochs.EnterAtCheckpoint(checkpoint.Root.Value);
         EnterEpoch(next, _driver.JoinEpoch(next.Replica, Now));
         DrainFollowUps();
     }
@@ -312,8 +312,7 @@ public sealed partial class ConsensusActor : UntypedActor
     {
         if (_interpreter.NextEpoch is not { } begin)
             return;
-        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended, but this actor was set up without epochs");
-        var next = epochs.Begin(begin);
+        var next = _setup.Epochs.Begin(begin);
         EnterEpoch(next, _driver.BeginEpoch(next.Replica, begin, Now));
     }
 
@@ -323,7 +322,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup = _setup with
         {
             Replica = next.Replica,
-            Verifier = _setup.Epochs!.Verifier,
+            Verifier = _setup.Epochs.Verifier,
             Filter = _setup.Misbehave?.Invoke(next.Replica)
         };
         _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger(), _runtime) { Peers = _interpreter.Peers };

@@ -16,8 +16,8 @@ internal sealed record ConsensusSetup
     /// <summary>Combines signature shares on the consensus thread, if the scheme does that quickly.</summary>
     public required MessageVerifier Verifier { get; init; }
 
-    /// <summary>Handles epoch changes; null with a single epoch.</summary>
-    public required ReplicaEpochs? Epochs { get; init; }
+    /// <summary>Handles epoch changes.</summary>
+    public required IReplicaEpochs Epochs { get; init; }
 
     /// <summary>The nodes that get no more messages of the protocol.</summary>
     public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
