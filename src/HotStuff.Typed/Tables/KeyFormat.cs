@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 
@@ -50,8 +51,8 @@ internal abstract class KeyFormat
     /// <summary>Encodes a key as an operator types it. A composite key may lack its last parts. Invalid text throws.</summary>
     public abstract void Parse(string text, IBufferWriter<byte> bytes);
 
-    /// <summary>Writes the first part of a composite key.</summary>
-    public virtual void WriteFirst(object first, IBufferWriter<byte> bytes) =>
+    /// <summary>Writes the leading parts of a composite key.</summary>
+    public virtual void WriteLeading(ReadOnlySpan<object> leading, IBufferWriter<byte> bytes) =>
         throw new InvalidOperationException("Only a key that is a tuple or a record has a first part.");
 
     public virtual bool HasNullPart(object key) => false;
@@ -63,10 +64,10 @@ internal abstract class KeyFormat
         return [.. prefix, .. bytes.WrittenSpan];
     }
 
-    public byte[] BytesOfFirst(ReadOnlySpan<byte> prefix, object first)
+    public byte[] BytesOfLeading(ReadOnlySpan<byte> prefix, ReadOnlySpan<object> leading)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        WriteFirst(first, bytes);
+        WriteLeading(leading, bytes);
         return [.. prefix, .. bytes.WrittenSpan];
     }
 
@@ -173,6 +174,9 @@ internal abstract class KeyFormat
     /// <summary>The parts in the order of the constructor's parameters.</summary>
     private sealed class Composite(ConstructorInfo constructor, Composite.Part[] parts) : KeyFormat
     {
+        // A tuple keeps all parts from the eighth on in a nested tuple.
+        private const int TupleRest = 7;
+
         public override string Name => $"({string.Join(", ", parts.Zip(constructor.GetParameters(), Describe))})";
 
         public override IEnumerable<Type> Enums => parts.SelectMany(part => part.Format.Enums);
@@ -208,11 +212,25 @@ internal abstract class KeyFormat
         public override bool HasNullPart(object key) =>
             Array.Exists(parts, part => part.Get(key) is not { } value || part.Format.HasNullPart(value));
 
-        public override void WriteFirst(object first, IBufferWriter<byte> bytes)
+        public override void WriteLeading(ReadOnlySpan<object> leading, IBufferWriter<byte> bytes)
         {
-            if (!parts[0].Type.IsInstanceOfType(first))
-                throw new ArgumentException($"The key's first part is of type {parts[0].Type.Name}.", nameof(first));
-            parts[0].Format.Write(first, bytes);
+            for (var i = 0; i < leading.Length; i++)
+            {
+                if (i == parts.Length)
+                    throw new ArgumentException("The key does not have that many parts.", nameof(leading));
+                if (i == TupleRest && constructor.DeclaringType!.IsAssignableTo(typeof(ITuple)))
+                {
+                    parts[i].Format.WriteLeading(leading[i..], bytes);
+                    return;
+                }
+
+                if (!parts[i].Type.IsInstanceOfType(leading[i]))
+                    throw new ArgumentException($"The key has {parts[i].Type.Name} where {leading[i].GetType().Name} was passed.");
+                // Write rejects a single part with another exception, whose response is in stored blocks.
+                if (leading.Length > 1 && parts[i].Format.HasNullPart(leading[i]))
+                    throw new NullBoundException();
+                parts[i].Format.Write(leading[i], bytes);
+            }
         }
 
         public override object Read(ref ReadOnlySpan<byte> bytes)

@@ -153,6 +153,11 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     public IEnumerable<KeyValuePair<TKey, TRow>> Within<TFirst>(TFirst first)
         where TFirst : notnull => ByKey().Within(first);
 
+    /// <summary>The rows whose key starts with the given parts. The key must be a tuple or a record.</summary>
+    /// <exception cref="ArgumentException">The key has fewer parts, or parts of other types.</exception>
+    public IEnumerable<KeyValuePair<TKey, TRow>> Within(object first, object second, params object[] rest) =>
+        ByKey().Within(first, second, rest);
+
     /// <summary>All rows in key order, as a range that can be narrowed, reversed and read in pages.</summary>
     public TableRange<TKey, TKey, TRow> ByKey() =>
         new(State, Owner.Budget, _keys, EntryRange.Of(_prefix), entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));

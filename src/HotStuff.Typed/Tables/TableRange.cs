@@ -49,9 +49,14 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     public TableRange<TOrder, TKey, TRow> Between(TOrder first, TOrder limit) => From(first).Before(limit);
 
     /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
+    /// <remarks>A second call selects by the first part again. To select by several parts, pass them to one call.</remarks>
     public TableRange<TOrder, TKey, TRow> Within<TFirst>(TFirst first)
-        where TFirst : notnull =>
-        first is null ? throw new NullBoundException() : With(_entries.StartingWith(_order.BytesOfFirst(_entries.Prefix, first)));
+        where TFirst : notnull => StartingWith([first]);
+
+    /// <summary>The rows whose key starts with the given parts. The key must be a tuple or a record.</summary>
+    /// <exception cref="ArgumentException">The key has fewer parts, or parts of other types.</exception>
+    public TableRange<TOrder, TKey, TRow> Within(object first, object second, params object[] rest) =>
+        StartingWith([first, second, .. rest ?? throw new NullBoundException()]);
 
     /// <summary>The same rows, starting with the highest key.</summary>
     public TableRange<TOrder, TKey, TRow> Descending() => With(_entries with { IsDescending = true });
@@ -88,4 +93,8 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
             throw new NullBoundException();
         return _order.BytesOf(_entries.Prefix, key);
     }
+
+    private TableRange<TOrder, TKey, TRow> StartingWith(object[] parts) => Array.Exists(parts, part => part is null)
+        ? throw new NullBoundException()
+        : With(_entries.StartingWith(_order.BytesOfLeading(_entries.Prefix, parts)));
 }
