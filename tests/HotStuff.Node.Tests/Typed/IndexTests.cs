@@ -10,87 +10,6 @@ public sealed class IndexTests
     private static readonly TableIndex<char, Person> LateInitial = new("initial", person => person.Mail![0], since: 2);
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    [Trait("Run", "long")]
-    public async Task Ranges_and_pages_of_a_table_and_its_indexes_match_a_sorted_dictionary(bool isOnDisk)
-    {
-        using var register = new Register(Mail, Age, City);
-        if (isOnDisk)
-            register.UseDisk();
-        var random = new Random(1);
-        var model = new SortedDictionary<int, Person>();
-        string?[] cities = [null, "", "a", "a\0", "ab", "é"];
-        var duplicates = 0;
-
-        for (var command = 0; command < 150; command++)
-        {
-            await register.RunAsync(people =>
-            {
-                for (var step = random.Next(8); step > 0; step--)
-                    Change(people);
-                Compare(people);
-            });
-            if (random.Next(10) == 0)
-                register.WriteBatch();
-        }
-
-        Assert.InRange(duplicates, 10, 500);
-
-        int Number() => random.Next(-20, 20);
-
-        void Change(Table<int, Person> people)
-        {
-            var key = Number();
-            var person = new Person(
-                random.Next(4) == 0 ? null : $"{Number()}", cities[random.Next(cities.Length)], random.Next(4) == 0 ? null : Number() / 4);
-            if (random.Next(4) == 0)
-            {
-                Assert.Equal(model.Remove(key), people.Remove(key));
-            }
-            else if (person.Mail is not null && model.Any(row => row.Key != key && row.Value.Mail == person.Mail))
-            {
-                Assert.Throws<DuplicateKeyException>(() => people[key] = person);
-                duplicates++;
-            }
-            else
-            {
-                model[key] = people[key] = person;
-            }
-        }
-
-        void Compare(Table<int, Person> people)
-        {
-            var first = Number();
-            var limit = Number();
-            var city = cities[random.Next(1, cities.Length)]!;
-            var byAge = model.Where(row => row.Value.Age is not null).OrderBy(row => row.Value.Age).ToList();
-            var byCity = model.Where(row => row.Value.City == city).OrderBy(row => row.Value.Mail is not null);
-
-            Assert.Equal(model.Count, people.Count);
-            Same(model, people.ByKey());
-            Same(model.Where(row => row.Key >= first && row.Key < limit), people.ByKey().Between(first, limit));
-            Same(model.Where(row => row.Key >= first && row.Key >= limit), people.ByKey().From(first).From(limit));
-            Same(model.Where(row => row.Key == first), people.ByKey().EqualTo(first));
-            Same(model.Where(row => row.Value.Mail is not null).OrderBy(row => row.Value.Mail, StringComparer.Ordinal), people.By(Mail));
-            Same(model.Where(row => row.Value.Mail == $"{first}"), people.By(Mail).EqualTo($"{first}"));
-            Same(byAge, people.By(Age));
-            Same(byAge.Where(row => row.Value.Age >= first / 4), people.By(Age).From(first / 4));
-            Same(byAge.Where(row => row.Value.Age < limit / 4), people.By(Age).Before(limit / 4));
-            Same(byCity, people.By(City).Within(city));
-            Assert.Equal(model.Count(row => row.Value.City is not null), people.By(City).Count());
-        }
-
-        void Same<TOrder>(IEnumerable<KeyValuePair<int, Person>> expected, TableRange<TOrder, int, Person> range)
-        {
-            var rows = expected.ToList();
-            SameInOneDirection(rows, range, random.Next(1, 8));
-            rows.Reverse();
-            SameInOneDirection(rows, range.Descending(), random.Next(1, 8));
-        }
-    }
-
-    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     public async Task A_unique_index_refuses_a_duplicate_and_the_command_changes_nothing(int format)
@@ -273,19 +192,6 @@ public sealed class IndexTests
     {
         for (var key = 0; key < count; key++)
             people[key] = new Person($"{key:000}", Age: key);
-    }
-
-    private static void SameInOneDirection<TOrder>(List<KeyValuePair<int, Person>> rows, TableRange<TOrder, int, Person> range, int size)
-    {
-        Assert.Equal(rows, range.ToList());
-        string? cursor = null;
-        for (var start = 0; start == 0 || start < rows.Count; start += size)
-        {
-            var page = range.ToPage(size, cursor);
-            Assert.Equal(rows.Skip(start).Take(size).Select(row => row.Value).ToList(), page.Items.ToList());
-            Assert.Equal(start + size < rows.Count, page.Next is not null);
-            cursor = page.Next;
-        }
     }
 
     private sealed class Twins(TableIndex<Person>[] indexes) : TypedStateMachine

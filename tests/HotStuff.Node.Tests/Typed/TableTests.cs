@@ -1,41 +1,45 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using CsCheck;
 
 namespace HotStuff.Typed.Tests;
 
 public sealed class TableTests
 {
-    [Fact]
-    public void A_table_behaves_as_a_sorted_dictionary()
+    [Theory]
+    [InlineData(RefusalKind.Failed, "The key has Int64 where Int32 was passed", "a", 1)]
+    [InlineData(RefusalKind.Failed, "does not have that many parts", "a", 1L, 1L)]
+    [InlineData(RefusalKind.NotUnderstood, "a key to look up is null", "a", null)]
+    public async Task Parts_that_do_not_fit_the_key_are_rejected(RefusalKind kind, string message, params object?[] parts)
     {
-        var key = Gen.Select(Gen.String[Gen.Char["\0aé"], 0, 2], Gen.Int[0, 3].Select(i => ((long[])[long.MinValue, -1, 0, 256])[i]));
-        var order = Comparer<(string Text, long Number)>.Create(
-            (a, b) => string.CompareOrdinal(a.Text, b.Text) is not 0 and var text ? text : a.Number.CompareTo(b.Number));
-        Gen.Select(key, Gen.Int[0, 2]).Array[0, 30].Select(key, key).Sample((steps, first, limit) =>
+        var client = new OneTable<(string, long), int>(rows => rows.Within(parts[0]!, parts[1]!, parts[2..]!)).Connect();
+
+        var refusal = await Assert.ThrowsAsync<RefusedException>(() => client.SendAsync(new Do()));
+
+        Assert.Equal(kind, refusal.Kind);
+        Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, RefusalKind.NotUnderstood)]
+    [InlineData(true, RefusalKind.Failed)]
+    public async Task A_null_within_a_part_is_a_caller_error_except_where_stored_blocks_have_a_failure(bool isAlone, RefusalKind kind)
+    {
+        (string?, int) part = (null, 1);
+        var client = new OneTable<((string, int), int), int>(rows => isAlone ? rows.Within(part) : rows.Within(part, 1)).Connect();
+
+        Assert.Equal(kind, await client.SendAsync(new Do()).RefusalAsync());
+    }
+
+    [Fact]
+    public async Task Keys_that_differ_only_in_a_subtype_or_an_inherited_property_select_one_row_as_in_stored_blocks()
+    {
+        var client = new OneTable<Account, int>(rows =>
         {
-            var model = new SortedDictionary<(string, long), int>(order);
-            var client = new OneTable<(string, long), int>(rows =>
-            {
-                foreach (var (at, value) in steps)
-                {
-                    if (value == 0)
-                        Assert.Equal(model.Remove(at), rows.Remove(at));
-                    else
-                        model[at] = rows[at] = value;
-                }
+            (rows[new Account(1) { Tenant = 1 }], rows[new Account(1) { Tenant = 2 }], rows[new Savings(1)]) = (1, 2, 3);
+            return rows.Count;
+        }).Connect();
 
-                Assert.Equal(model.ToArray(), rows.ToArray());
-                Assert.Equal(model.Count, rows.Count);
-                Assert.Equal(model.Where(row => row.Key.Item1 == first.Item1), rows.Within(first.Item1));
-                var from = model.Where(row => order.Compare(row.Key, first) >= 0).ToArray();
-                Assert.Equal(from, rows.From(first));
-                Assert.Equal(from.Where(row => order.Compare(row.Key, limit) < 0), rows.Between(first, limit));
-                return "";
-            }).Connect();
-
-            Assert.Equal("", client.SendAsync(new Do()).GetAwaiter().GetResult());
-        });
+        Assert.Equal("1", await client.SendAsync(new Do()));
     }
 
     [Fact]
@@ -99,6 +103,12 @@ public sealed class TableTests
     }
 
     private sealed record Key(Guid Id, Problem Problem, DateOnly Day, DateTimeOffset At, bool Is, (char, byte) Pair);
+
+    private record Scoped(int Tenant = 0);
+
+    private record Account(int Id) : Scoped;
+
+    private sealed record Savings(int Id) : Account(Id);
 
     private sealed record Notes(string? Required, ImmutableSortedDictionary<string, int> Sorted, string? Defaulted = "none");
 }

@@ -1,5 +1,3 @@
-using HotStuff.StateStore;
-
 namespace HotStuff.Typed.Tests;
 
 public sealed record Person(string? Mail, string? City = null, int? Age = null);
@@ -13,8 +11,7 @@ internal sealed class Register : IDisposable
 
     private readonly TypedClient _client;
     private Action<Table<int, Person>> _work = _ => { };
-    private TemporaryDirectory? _directory;
-    private OverlayEntries? _disk;
+    private StateOnDisk? _disk;
 
     public Register(params TableIndex<Person>[] indexes)
     {
@@ -28,19 +25,9 @@ internal sealed class Register : IDisposable
     public InMemoryClient Chain { get; }
 
     /// <summary>Call it before the first command.</summary>
-    public void UseDisk()
-    {
-        _directory = new TemporaryDirectory();
-        _disk = new OverlayEntries(new RocksDisk(_directory.Path, cacheBytes: 8 << 20).Open("live"), _ => { });
-        ((IStoredMachine)Machine).Store.Stored = _disk;
-    }
+    public void UseDisk() => _disk = new StateOnDisk(Machine);
 
-    public void WriteBatch()
-    {
-        using var batch = _disk?.Database.Begin(["progress"u8.ToArray()]);
-        _disk?.Freeze().WriteTo(batch!);
-        _disk?.DropWritten();
-    }
+    public void WriteBatch() => _disk?.WriteBatch();
 
     /// <summary>An assertion that fails in the function fails the command.</summary>
     public Task<string> RunAsync(Action<Table<int, Person>> work)
@@ -54,11 +41,7 @@ internal sealed class Register : IDisposable
     /// <summary>Queries the keys of a city's people who have a mail address, in descending order.</summary>
     public Task<TablePage<int>> ListAsync(string city, int size, string? cursor) => _client.QueryAsync(new ListCity(city, size, cursor));
 
-    public void Dispose()
-    {
-        _disk?.Database.Dispose();
-        _directory?.Dispose();
-    }
+    public void Dispose() => _disk?.Dispose();
 
     private sealed record ListCity(string Name, int Size, string? Cursor) : IQuery<TablePage<int>>;
 
