@@ -61,6 +61,7 @@ internal static class TypedJson
         {
             foreach (var member in type.Properties.Where(MayBeAbsent))
                 member.IsRequired = false;
+            StructParameters.Respect(type);
             AbsentLists.ReadAsEmpty(type, staysAbsent: true);
             AbsentLists.WriteAsEmpty(type);
         });
@@ -81,10 +82,12 @@ internal static class TypedJson
         .OrderBy(value => value.MetadataToken);
 
     /// <summary>The value of a constructor's parameter when the JSON lacks it.</summary>
-    public static object? DefaultOf(JsonParameterInfo parameter)
+    public static object? DefaultOf(JsonParameterInfo parameter) => DefaultOf(parameter.ParameterType, parameter.DefaultValue);
+
+    public static object? DefaultOf(Type parameter, object? declared)
     {
-        var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
-        return parameter.DefaultValue is not { } value ? ZeroOf(parameter.ParameterType) : type.IsEnum ? Enum.ToObject(type, value) : value;
+        var type = Nullable.GetUnderlyingType(parameter) ?? parameter;
+        return declared is null ? ZeroOf(parameter) : type.IsEnum ? Enum.ToObject(type, declared) : declared;
     }
 
     public static object? ZeroOf(Type type) => type.IsValueType ? Activator.CreateInstance(type) : null;

@@ -1,9 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
-public sealed class WebJsonTests
+public sealed partial class WebJsonTests
 {
     private const string Valid = """{"size":"Large","at":"2027-03-01T10:00:00Z","cents":7}""";
 
@@ -59,10 +61,59 @@ public sealed class WebJsonTests
         Assert.Equal("date-time", $"{booking.GetProperty("Booking").GetProperty("properties").GetProperty("at").GetProperty("format")}");
     }
 
+    [Fact]
+    public async Task A_struct_needs_the_properties_and_gets_the_defaults_that_a_class_does()
+    {
+        await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()), map: app =>
+        {
+            app.MapPost("/class", (LineClass[] lines) => lines);
+            app.MapPost("/struct", (Line?[] lines) => lines);
+        });
+        string[] properties = ["\"item\":\"tea\"", "\"price\":0", "\"note\":\"a\"", "\"count\":0", "\"size\":null", "\"isGift\":true"];
+
+        foreach (var missing in properties)
+        {
+            var json = $"[{{{string.Join(',', properties.Except([missing]))}}}]";
+            var (expected, actual) = (await PostAsync(host, "/class", json), await PostAsync(host, "/struct", json));
+            Assert.Equal(expected.Status, actual.Status);
+            if (actual.Status == 200)
+                Assert.Equal(expected.Body, actual.Body);
+        }
+
+        var schemas = JsonElement.Parse(await host.Http.GetStringAsync("/openapi/v1.json")).GetProperty("components").GetProperty("schemas");
+        Assert.Equal("""["item","price"]""", JsonSerializer.Serialize(schemas.GetProperty("Line").GetProperty("required")));
+    }
+
+    [Theory]
+    [InlineData(typeof((int, int)), """{"item1":1,"item2":2}""", ",\"item2\":2")]
+    [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"price\":1")]
+    [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"count\":1")]
+    public void Generated_contracts_reject_an_incomplete_struct_that_replicas_still_read(Type type, string json, string missing)
+    {
+        var web = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = Generated.Default };
+        TypedJson.Align(web);
+        var incomplete = json.Replace(missing, "", StringComparison.Ordinal);
+
+        Assert.NotNull(JsonSerializer.Deserialize(json, type, web));
+        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(incomplete, type, web));
+        Assert.NotNull(JsonSerializer.Deserialize(incomplete, type, TypedJson.In(1)));
+    }
+
     private static async Task<(int Status, string Body)> PostAsync(WebHost host, string route, string json)
     {
         using var content = new StringContent(json, Encoding.UTF8, "application/json");
         using var response = await host.Http.PostAsync(new Uri(route, UriKind.Relative), content);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
+
+    private sealed record LineClass(
+        string Item, [property: JsonPropertyName("price")] long Cents, string? Note, int Count = 1, Old.Size? Size = Old.Size.Large, bool IsGift = false);
+
+    private readonly record struct Line(
+        string Item, [property: JsonPropertyName("price")] long Cents, string? Note, int Count = 1, Old.Size? Size = Old.Size.Large, bool IsGift = false);
+
+    [JsonSourceGenerationOptions(IncludeFields = true)]
+    [JsonSerializable(typeof(Line))]
+    [JsonSerializable(typeof((int, int)))]
+    private sealed partial class Generated : JsonSerializerContext;
 }

@@ -1,0 +1,45 @@
+using System.Reflection;
+using System.Text.Json.Serialization.Metadata;
+
+namespace HotStuff.Typed;
+
+/// <summary>
+/// Makes a web API treat the parameters of a struct's constructor like those of a class. System.Text.Json skips that constructor and calls
+/// the setters, so a missing property would be zero.
+/// </summary>
+internal static class StructParameters
+{
+    public static void Respect(JsonTypeInfo type)
+    {
+        foreach (var parameter in SkippedIn(type))
+        {
+            if (PropertyOf(type, parameter) is not { Set: { } set, IsExtensionData: false } property)
+                continue;
+            if (!parameter.HasDefaultValue)
+            {
+                property.IsRequired |= !property.IsSetNullable;
+            }
+            else if (TypedJson.DefaultOf(parameter.ParameterType, parameter.DefaultValue) is var value
+                && !Equals(value, TypedJson.ZeroOf(parameter.ParameterType)))
+            {
+                // A generated contract cannot call an init accessor, so the caller must send the value.
+                if (property.AssociatedParameter is null)
+                    type.OnDeserializing = (record => set(record, value)) + type.OnDeserializing;
+                else
+                    property.IsRequired = true;
+            }
+        }
+    }
+
+    /// <summary>The parameters of the longest constructor that only takes properties; none if the serializer calls a constructor.</summary>
+    private static ParameterInfo[] SkippedIn(JsonTypeInfo type) =>
+        type is { Kind: JsonTypeInfoKind.Object, Type.IsValueType: true, ConstructorAttributeProvider: null }
+            ? type.Type.GetConstructors().Select(constructor => constructor.GetParameters())
+                .Where(parameters => parameters.All(parameter => PropertyOf(type, parameter) is not null))
+                .MaxBy(parameters => parameters.Length) ?? []
+            : [];
+
+    private static JsonPropertyInfo? PropertyOf(JsonTypeInfo type, ParameterInfo parameter) => type.Properties.FirstOrDefault(property =>
+        property.PropertyType == parameter.ParameterType
+        && string.Equals((property.AttributeProvider as MemberInfo)?.Name, parameter.Name, StringComparison.OrdinalIgnoreCase));
+}
