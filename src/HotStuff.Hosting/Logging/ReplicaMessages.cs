@@ -72,6 +72,9 @@ internal static partial class ReplicaMessages
         + "set InvariantGlobalization to true in the project file (docs/build/services.md, \"Determinism\")")]
     public static partial void GlobalizationVaries(this ILogger log);
 
+    [LoggerMessage(40, LogLevel.Warning, "the state machine holds something that is not replicated: {Problem}")]
+    public static partial void NotReplicated(this ILogger log, string problem);
+
     [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
     public static partial void SettingIgnored(this ILogger log, string setting);
 

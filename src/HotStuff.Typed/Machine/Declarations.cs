@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Reflection;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
@@ -29,6 +28,9 @@ internal sealed class Declarations
                 throw Mistake($"[Since] has no effect on the index {index.Name}: pass the argument since to its constructor");
         }
 
+        // With a table of its own, a released service may be in use despite this mistake, so its host only warns.
+        if (Tables.Count == 0 && new HeldObjects(machine, []).StrayTable is { } stray)
+            throw Mistake(stray);
         foreach (var method in machine.GetType().GetMethods(BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public))
             AddMethod(method);
         var types = RecordTypes.Within(RootsIn(TypedJson.Latest), TypedJson.Latest);
@@ -39,6 +41,10 @@ internal sealed class Declarations
     public IReadOnlyCollection<Handler> Handlers => _handlers.Values;
 
     public List<(ITable Table, int Since)> Tables { get; } = [];
+
+    /// <summary>Mistakes that released programs may have. Call it after the constructor, which may create helpers.</summary>
+    public static IEnumerable<string> WarningsAbout(TypedStateMachine machine) =>
+        new HeldObjects(machine, machine.Declarations.Tables.Select(one => one.Table)).Problems;
 
     /// <summary>The types of requests, responses and rows in a version.</summary>
     public IEnumerable<Type> RootsIn(int version) =>
@@ -84,22 +90,11 @@ internal sealed class Declarations
             .Select(one => one.GenericTypeArguments[0]),
     ];
 
-    private static bool IsMutableCollection(Type type) => type == typeof(StringBuilder) || type.IsArray
-        || type is { Name: "Builder", Namespace: "System.Collections.Immutable" }
-        || (type is { IsClass: true, Namespace: "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent" }
-            && type.IsAssignableTo(typeof(IEnumerable)));
-
     private void AddField(FieldInfo field, TypedStateMachine machine)
     {
-        // The compiler names the fields of properties <Name>k__BackingField, and those of a primary constructor <name>P.
-        var name = field.Name.TrimStart('<').Split('>')[0];
-        var value = field.GetValue(machine);
-        if ((!field.IsInitOnly && !field.Name.EndsWith(">P", StringComparison.Ordinal))
-            || IsMutableCollection(value?.GetType() ?? field.FieldType))
-        {
+        var (name, value) = (HeldObjects.NameOf(field), field.GetValue(machine));
+        if (HeldObjects.CanChange(field, value))
             throw Mistake($"{name} can change, and replicas keep only read-only fields of type Table: use a table, or make it immutable");
-        }
-
         if (!field.FieldType.IsAssignableTo(typeof(ITable)))
             return;
         if (value is not ITable table)

@@ -1,0 +1,114 @@
+using System.Collections;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace HotStuff.Typed;
+
+/// <summary>
+/// Follows the fields of a state machine into its helper objects, and finds state and settings that are not replicated. It only reads
+/// fields, and calls none of the service's methods.
+/// </summary>
+internal sealed class HeldObjects
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const int MaxObjects = 10_000;
+    private const int MaxDepth = 16;
+    private const int MaxProblems = 10;
+
+    private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
+    private readonly Queue<(object Value, string Name, int Depth)> _open = [];
+    private readonly List<string> _problems = [];
+
+    /// <param name="machine">The state machine.</param>
+    /// <param name="tables">Its own tables, which helpers may share.</param>
+    public HeldObjects(TypedStateMachine machine, IEnumerable<ITable> tables)
+    {
+        _seen.UnionWith(tables);
+        VisitFields(machine, depth: 0);
+        while (_open.TryDequeue(out var next))
+            Visit(next.Value, next.Name, next.Depth);
+    }
+
+    public IEnumerable<string> Problems => _problems.Distinct().Take(MaxProblems);
+
+    /// <summary>The problem of the first table that the state machine has not declared; null if there is none.</summary>
+    public string? StrayTable { get; private set; }
+
+    // The compiler names the fields of properties <Name>k__BackingField, and those of a primary constructor <name>P.
+    public static string NameOf(FieldInfo field) => field.Name.TrimStart('<').Split('>')[0];
+
+    // A struct can change only if the field that holds it can.
+    public static bool CanChange(FieldInfo field, object? value) =>
+        (field is { IsInitOnly: false, DeclaringType.IsValueType: false } && !field.Name.EndsWith(">P", StringComparison.Ordinal))
+        || IsMutableCollection(value?.GetType() ?? field.FieldType);
+
+    private static bool IsMutableCollection(Type type) => type == typeof(StringBuilder) || type.IsArray
+        || type is { Name: "Builder", Namespace: "System.Collections.Immutable" }
+        || (type is { IsClass: true, Namespace: "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent" }
+            && type.IsAssignableTo(typeof(IEnumerable)));
+
+    private static bool IsSettings(Type type) => type.GetInterfaces().Append(type).Any(one =>
+        one.Namespace is "Microsoft.Extensions.Options" or "Microsoft.Extensions.Configuration" or "Microsoft.FeatureManagement"
+        || one.FullName is "Microsoft.Extensions.Hosting.IHostEnvironment" or "System.IServiceProvider");
+
+    // Loggers have state, but no effect on the rules.
+    private static bool IsLogger(Type type) => type.Name is "ILogger" or "ILogger`1" or "ILoggerFactory" or "ILoggingAdapter";
+
+    private static bool IsOfService(Type type) =>
+        type.Namespace?.Split('.')[0] is not ("System" or "Microsoft") && type.Assembly != typeof(HeldObjects).Assembly;
+
+    // The compiler has its own types for collection expressions.
+    private static bool IsContainer(Type type) => type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal)
+        || type.IsAssignableTo(typeof(ITuple)) || type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
+
+    private static IEnumerable<Type> WithBases(Type? type) => type is null ? [] : WithBases(type.BaseType).Prepend(type);
+
+    private void Add(object? value, string name, int depth)
+    {
+        if (value is not (null or IConvertible or TypedStateMachine) && depth < MaxDepth && _seen.Count < MaxObjects && _seen.Add(value))
+            _open.Enqueue((value, name, depth + 1));
+    }
+
+    private void Visit(object value, string name, int depth)
+    {
+        if (value is ITable table)
+        {
+            _problems.Add($"the table {table.Name} in {name} cannot be used: declare it in a field of the state machine, of type Table");
+            StrayTable ??= _problems[^1];
+        }
+        else if (value is Array array)
+        {
+            foreach (var element in array.Cast<object>().Take(MaxObjects))
+                Add(element, name, depth);
+        }
+        else if (IsContainer(value.GetType()))
+        {
+            foreach (var field in WithBases(value.GetType()).SelectMany(type => type.GetFields(Declared)))
+                Add(field.GetValue(value), name, depth);
+        }
+        else
+        {
+            VisitFields(value, depth);
+        }
+    }
+
+    private void VisitFields(object holder, int depth)
+    {
+        foreach (var type in WithBases(holder.GetType()).TakeWhile(IsOfService))
+        {
+            var fields = Array.FindAll(type.GetFields(Declared), field => !IsLogger(field.FieldType));
+            var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
+            var inputs = parameters.Select(parameter => parameter.ParameterType).Concat(fields.Select(field => field.FieldType));
+            foreach (var settings in inputs.Where(IsSettings).Select(RecordTypes.NameOf))
+                _problems.Add($"{type.Name} takes {settings}, which can differ between members: use a constant, or a row of a table");
+            foreach (var field in fields)
+            {
+                var (name, value) = ($"{type.Name}.{NameOf(field)}", field.GetValue(holder));
+                if (CanChange(field, value))
+                    _problems.Add($"{name} can change, and replicas keep only tables: use a table, or make it immutable");
+                Add(value, name, depth);
+            }
+        }
+    }
+}
