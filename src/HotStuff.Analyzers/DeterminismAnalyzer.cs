@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
+using Finding = (Microsoft.CodeAnalysis.DiagnosticDescriptor Rule, string Name, Microsoft.CodeAnalysis.Location Place);
 
 namespace HotStuff.Analyzers;
 
@@ -14,7 +15,13 @@ namespace HotStuff.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
-    private static readonly DiagnosticDescriptor[] AllRules = [.. Rules.All, .. PlatformRules.All, StorageRule.Lossy];
+    private static readonly DiagnosticDescriptor[] AllRules =
+    [
+        .. Rules.All, .. PlatformRules.All, StorageRule.Lossy, SettingsRule.Settings, HelperRule.Unreplicated, RangeRule.WrongRange,
+        KeyRule.Collision, RecursionRule.Recursion, BacktrackingRule.Backtracking,
+    ];
+
+    private static readonly DiagnosticDescriptor[] Inputs = [Rules.Clock, Rules.Random, Rules.Outside, SettingsRule.Settings];
 
     private static readonly Dictionary<DiagnosticDescriptor, DiagnosticDescriptor> AtEnd = AllRules.ToDictionary(rule => rule, TagForEnd);
 
@@ -50,7 +57,9 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private sealed class Project(INamedTypeSymbol machine, CompilationOptions options)
     {
         private readonly ConcurrentDictionary<ISymbol, Member> _members = new(SymbolEqualityComparer.Default);
-        private readonly ConcurrentQueue<INamedTypeSymbol> _machines = new();
+        private readonly ConcurrentQueue<INamedTypeSymbol> _types = new();
+        private readonly RecursionRule _recursion = new();
+        private readonly HelperRule _helpers = new();
 
         public void AddBody(OperationBlockAnalysisContext body)
         {
@@ -58,7 +67,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var owner = body.OwningSymbol.ContainingType;
             foreach (var operation in body.OperationBlocks.SelectMany(block => block.DescendantsAndSelf()))
             {
-                if ((Rules.Check(operation) ?? PlatformRules.Check(operation)) is var (rule, name))
+                if (Check(operation) is var (rule, name))
                 {
                     var place = operation.Syntax.GetLocation();
                     if (owner is not null && IsMachine(owner))
@@ -67,6 +76,11 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                         member.Findings.Enqueue((rule, name, place));
                 }
 
+                if (operation is IObjectCreationOperation { Type: INamedTypeSymbol created } creation && Rules.IsTyped(created))
+                    CheckArguments(body, creation, created);
+                _helpers.Add(operation, body.OwningSymbol);
+                if (_recursion.Add(operation, body.OwningSymbol) is { } call)
+                    member.Calls.Enqueue(call);
                 if (StorageRule.WithComparer(operation) is { } collection)
                     member.Comparers.Enqueue((collection, operation.Syntax.GetLocation()));
                 if (Rules.MemberOf(operation) is { } used && used.Locations.Any(place => place.IsInSource))
@@ -77,11 +91,11 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         public void AddType(SymbolAnalysisContext context)
         {
             var type = (INamedTypeSymbol)context.Symbol;
-            // An override or implementation may run wherever its base or interface member is called.
+            _types.Enqueue(type);
             foreach (var own in type.GetMembers())
             {
                 if (own is IMethodSymbol { OverriddenMethod: { } overridden })
-                    Of(overridden).Uses.Enqueue(own);
+                    AddOverride(overridden, own);
                 // A record's initializers run with its constructor.
                 if (own is IFieldSymbol or IPropertySymbol && !own.IsStatic)
                     type.InstanceConstructors.ToList().ForEach(constructor => Of(constructor).Uses.Enqueue(own));
@@ -90,12 +104,11 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             foreach (var declared in type.AllInterfaces.SelectMany(contract => contract.GetMembers()))
             {
                 if (type.FindImplementationForInterfaceMember(declared) is { } implementation)
-                    Of(declared).Uses.Enqueue(implementation);
+                    AddOverride(declared, implementation);
             }
 
             if (!IsMachine(type))
                 return;
-            _machines.Enqueue(type);
             foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
             {
                 if (MutableRowOf(field) is not { } name)
@@ -104,7 +117,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 context.ReportDiagnostic(Diagnostic.Create(Rules.Mutable, field.Locations[0], severity, null, null, name));
             }
 
-            foreach (var (user, message) in IsTyped(type) ? new StorageRule(type).Findings : [])
+            foreach (var (user, message) in Rules.IsTyped(type) ? new StorageRule(type).Findings : [])
             {
                 var place = (SymbolEqualityComparer.Default.Equals(user.ContainingType, type) ? user : type).Locations[0];
                 var severity = SeverityOf(StorageRule.Lossy, type);
@@ -115,40 +128,104 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         public void Report(CompilationAnalysisContext context)
         {
             var seen = new HashSet<Member>();
-            foreach (var type in _machines.OrderByDescending(IsTyped))
-            {
-                var storage = new StorageRule(type);
-                var open = new Stack<ISymbol>(type.GetMembers());
-                // Each replica runs a command's initializers when it deserializes the command.
-                var commands = type.GetMembers("Apply").OfType<IMethodSymbol>().SelectMany(apply => apply.Parameters);
-                foreach (var constructor in commands.SelectMany(command => command.Type.GetMembers(".ctor")))
-                    open.Push(constructor);
-                while (open.Count > 0)
-                {
-                    if (Of(open.Pop()) is var member && !seen.Add(member))
-                        continue;
-                    foreach (var (collection, place) in member.Comparers)
-                    {
-                        if (storage.LostComparerOf(collection) is { } message)
-                            member.Findings.Enqueue((StorageRule.Lossy, message, place));
-                    }
+            var machines = _types.Where(IsMachine).OrderByDescending(Rules.IsTyped).ToList();
+            foreach (var type in machines)
+                ReportAll(type, FindInRules(type, seen));
 
-                    foreach (var (rule, name, place) in member.Findings)
-                        context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, SeverityOf(rule, type), null, null, name));
-                    foreach (var used in member.Uses)
-                        open.Push(used);
+            var subtypes = _types
+                .SelectMany(type => Rules.WithBases(type.BaseType).Concat(type.AllInterfaces), (type, above) => (type, above))
+                .ToLookup(pair => (ISymbol?)pair.above.OriginalDefinition, pair => pair.type, SymbolEqualityComparer.Default);
+            var held = new HashSet<INamedTypeSymbol>(SymbolEqualityComparer.Default);
+            foreach (var type in machines.Where(Rules.IsTyped))
+                ReportAll(type, HelperRule.HeldBy(type, subtypes).Where(held.Add).SelectMany(one => FindInHeld(one, subtypes, seen)));
+
+            void ReportAll(INamedTypeSymbol type, IEnumerable<Finding> findings)
+            {
+                foreach (var (rule, name, place) in findings)
+                    context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, SeverityOf(rule, type), null, null, name));
+            }
+        }
+
+        private static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation.Parent is INameOfOperation
+            ? null
+            : Rules.Check(operation) ?? PlatformRules.Check(operation) ?? SettingsRule.Check(operation) ?? RangeRule.Check(operation)
+                ?? BacktrackingRule.Check(operation);
+
+        private static string? MutableRowOf(IFieldSymbol field) =>
+            field.Type is INamedTypeSymbol table && Rules.IsTable(table)
+                && Rules.MutablePartOf(table.TypeArguments[1], new HashSet<ITypeSymbol>(SymbolEqualityComparer.Default)) is { } part
+                ? $"{part} in a row"
+                : null;
+
+        /// <summary>An override or implementation may run wherever its base or interface member is called.</summary>
+        private void AddOverride(ISymbol declared, ISymbol implementation)
+        {
+            Of(declared).Uses.Enqueue(implementation);
+            _recursion.AddOverride(declared, implementation);
+        }
+
+        /// <summary>Finds a setting that the host passes to the state machine as a plain value.</summary>
+        private void CheckArguments(OperationBlockAnalysisContext body, IObjectCreationOperation creation, INamedTypeSymbol type)
+        {
+            foreach (var argument in creation.Arguments)
+            {
+                if (argument.Descendants().Select(SettingsRule.Check).FirstOrDefault(found => found is not null) is var (rule, name))
+                    body.ReportDiagnostic(Diagnostic.Create(rule, argument.Syntax.GetLocation(), SeverityOf(rule, type), null, null, name));
+            }
+        }
+
+        private IEnumerable<Finding> FindInRules(INamedTypeSymbol type, HashSet<Member> seen)
+        {
+            var storage = new StorageRule(type);
+            // Each replica runs a command's initializers when it deserializes the command.
+            var commands = type.GetMembers("Apply").OfType<IMethodSymbol>().SelectMany(apply => apply.Parameters);
+            foreach (var member in UsedBy(type.GetMembers().Concat(commands.SelectMany(command => command.Type.GetMembers(".ctor"))), seen))
+            {
+                foreach (var finding in member.Findings)
+                    yield return finding;
+                foreach (var call in member.Calls.Where(_recursion.IsRecursive))
+                    yield return (RecursionRule.Recursion, call.Name, call.Place);
+                foreach (var (collection, place) in member.Comparers)
+                {
+                    if (storage.LostComparerOf(collection) is { } message)
+                        yield return (StorageRule.Lossy, message, place);
                 }
             }
         }
 
-        private static bool IsTyped(INamedTypeSymbol? type) =>
-            type is not null && (type.Name == "TypedStateMachine" || IsTyped(type.BaseType));
+        private IEnumerable<Finding> FindInHeld(INamedTypeSymbol held, ILookup<ISymbol?, INamedTypeSymbol> subtypes, HashSet<Member> seen)
+        {
+            foreach (var (name, place) in _helpers.FindIn(held))
+                yield return (HelperRule.Unreplicated, name, place);
+            foreach (var field in held.GetMembers().OfType<IFieldSymbol>())
+            {
+                if (KeyRule.Check(field, subtypes) is { } loss)
+                    yield return (KeyRule.Collision, loss, field.Locations.Concat(held.Locations).First());
+            }
 
-        private static string? MutableRowOf(IFieldSymbol field) =>
-            field.Type is INamedTypeSymbol { Name: "Table", Arity: 2 } table && Rules.NamespaceOf(table) == "HotStuff.Typed"
-                && Rules.MutablePartOf(table.TypeArguments[1], new HashSet<ITypeSymbol>(SymbolEqualityComparer.Default)) is { } part
-                ? $"{part} in a row"
-                : null;
+            // The rules do not call the constructor of an injected helper, but use what it has read or built.
+            foreach (var (rule, name, place) in UsedBy(held.Constructors, seen).SelectMany(member => member.Findings))
+            {
+                if (Inputs.Contains(rule))
+                    yield return (SettingsRule.Settings, name, place);
+                else if (rule.Equals(BacktrackingRule.Backtracking))
+                    yield return (rule, name, place);
+            }
+        }
+
+        /// <summary>The roots and all that they use, except members that were seen before.</summary>
+        private IEnumerable<Member> UsedBy(IEnumerable<ISymbol> roots, HashSet<Member> seen)
+        {
+            var open = new Stack<ISymbol>(roots);
+            while (open.Count > 0)
+            {
+                if (Of(open.Pop()) is var member && !seen.Add(member))
+                    continue;
+                yield return member;
+                foreach (var used in member.Uses)
+                    open.Push(used);
+            }
+        }
 
         private bool IsMachine(INamedTypeSymbol type) => type.AllInterfaces.Contains(machine, SymbolEqualityComparer.Default);
 
@@ -160,7 +237,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         {
             var wouldBeError = options.GeneralDiagnosticOption == ReportDiagnostic.Error
                 && !options.SpecificDiagnosticOptions.ContainsKey(rule.Id);
-            return !IsTyped(type) || (wouldBeError && !Rules.All.Contains(rule))
+            return !Rules.IsTyped(type) || (wouldBeError && !Rules.All.Contains(rule))
                 ? DiagnosticSeverity.Info
                 : DiagnosticSeverity.Warning;
         }
@@ -172,9 +249,11 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
     private sealed class Member
     {
-        public ConcurrentQueue<(DiagnosticDescriptor Rule, string Name, Location Place)> Findings { get; } = new();
+        public ConcurrentQueue<Finding> Findings { get; } = new();
 
         public ConcurrentQueue<(ITypeSymbol Collection, Location Place)> Comparers { get; } = new();
+
+        public ConcurrentQueue<RecursionRule.Call> Calls { get; } = new();
 
         public ConcurrentQueue<ISymbol> Uses { get; } = new();
     }

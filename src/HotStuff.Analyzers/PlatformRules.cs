@@ -44,7 +44,6 @@ internal static class PlatformRules
     /// <summary>The rule that an operation violates, and the name to show in the diagnostic.</summary>
     public static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation switch
     {
-        { Parent: INameOfOperation } => null,
         _ when UseOfVectors(operation) is { } name => (Vectors, name),
         _ when (DefaultOrderOfStrings(operation) ?? UseOfUnicode(operation)) is { } name => (Unicode, name),
         _ when RegexWithTimeout(operation) is { } name => (Timeout, name),

@@ -50,7 +50,6 @@ internal static class Rules
     /// <summary>The rule that an operation violates, and the name to show in the diagnostic.</summary>
     public static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation switch
     {
-        { Parent: INameOfOperation } => null,
         IAwaitOperation => (Outside, "await"),
         IObjectCreationOperation { Type.Name: "StreamReader" or "StreamWriter" } file
             when file.Constructor?.Parameters.FirstOrDefault()?.Name == "path" => (Outside, file.Type!.Name),
@@ -116,6 +115,14 @@ internal static class Rules
         member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType.Name}.{member.Name}";
 
     public static string NamespaceOf(ITypeSymbol type) => type.ContainingNamespace?.ToDisplayString() ?? "";
+
+    public static IEnumerable<INamedTypeSymbol> WithBases(INamedTypeSymbol? type) =>
+        type is null ? [] : WithBases(type.BaseType).Prepend(type);
+
+    public static bool IsTyped(INamedTypeSymbol machine) => WithBases(machine).Any(type => type.Name == "TypedStateMachine");
+
+    public static bool IsTable(ITypeSymbol? type) =>
+        type is INamedTypeSymbol { Name: "Table", Arity: 2 } && NamespaceOf(type) == "HotStuff.Typed";
 
     private static DiagnosticDescriptor? Of(INamedTypeSymbol type, string member) => (NamespaceOf(type), type.Name, member) switch
     {
@@ -210,10 +217,10 @@ internal static class Rules
     private static string? Forgotten(IOperation target) =>
         target is IMemberReferenceOperation { Member: { IsStatic: true } member } ? $"The static {member.Name}" : null;
 
-    public static DiagnosticDescriptor Rule(int number, string title, string advice) => new(
+    public static DiagnosticDescriptor Rule(int number, string title, string? advice = null) => new(
         $"HS{number:d4}",
         $"{title} in a state machine",
-        $"{{0}} {advice}",
+        advice is null ? "{0}" : $"{{0}} {advice}",
         "Determinism",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);

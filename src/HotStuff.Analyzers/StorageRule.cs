@@ -25,7 +25,7 @@ internal sealed class StorageRule
     {
         foreach (var field in MembersOf(machine).OfType<IFieldSymbol>())
         {
-            if (field.Type is INamedTypeSymbol { Name: "Table", Arity: 2 } table && Rules.NamespaceOf(table) == "HotStuff.Typed")
+            if (field.Type is INamedTypeSymbol table && Rules.IsTable(table))
                 VisitRoot(field, table.TypeArguments[1], $"A row of {(field.AssociatedSymbol ?? field).Name}");
         }
 
@@ -61,11 +61,8 @@ internal sealed class StorageRule
 
     private static bool IsOfFramework(ITypeSymbol type) => $"{Rules.NamespaceOf(type)}.".StartsWith("System.", StringComparison.Ordinal);
 
-    private static IEnumerable<INamedTypeSymbol> WithBases(INamedTypeSymbol? type) =>
-        type is null ? [] : WithBases(type.BaseType).Prepend(type);
-
     private static IEnumerable<ISymbol> MembersOf(INamedTypeSymbol type) =>
-        WithBases(type).Where(one => !IsOfFramework(one)).SelectMany(one => one.GetMembers());
+        Rules.WithBases(type).Where(one => !IsOfFramework(one)).SelectMany(one => one.GetMembers());
 
     private static IEnumerable<AttributeData> Attributes(ISymbol symbol, string name) =>
         symbol.GetAttributes().Where(attribute => attribute.AttributeClass?.Name == $"{name}Attribute");
@@ -98,7 +95,7 @@ internal sealed class StorageRule
         : type.TypeKind == TypeKind.Interface ? IsOfFramework(type) && KnownInterfaces.Contains(type.Name)
         : type.Name != "ArraySegment" && ConstructorOf(type) is { Parameters.IsEmpty: true }
             && (type.AllInterfaces.Any(one => one is { Name: "ICollection", Arity: 1 })
-                || WithBases(type).Any(one => one.Name is "Queue" or "ConcurrentQueue"));
+                || Rules.WithBases(type).Any(one => one.Name is "Queue" or "ConcurrentQueue"));
 
     private static bool IsComparable(ITypeSymbol type) => type is not INamedTypeSymbol named || (
         named is { IsTupleType: true } or { Name: "Nullable" }

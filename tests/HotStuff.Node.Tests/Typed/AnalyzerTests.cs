@@ -11,7 +11,7 @@ public sealed class AnalyzerTests
     private static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "HotStuff")
+            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "HotStuff" || path.Contains("Microsoft.Extensions.", StringComparison.Ordinal))
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
@@ -205,6 +205,79 @@ public sealed class AnalyzerTests
         Assert.Contains(message ?? "", string.Join('\n', found), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("object Run(IOptions<string> options) => options.Value;", "HS0014")]
+    [InlineData("Machine(IConfiguration settings) => settings.GetValue<int>(\"a\");", "HS0014")]
+    [InlineData("bool Run(IHostEnvironment host) => host.IsDevelopment();", "HS0014")]
+    [InlineData("Machine(string tax) { } class Host { object Run(IConfiguration settings) => new Machine(settings[\"a\"]); }", "HS0014")]
+    [InlineData("readonly Tax _tax; class Tax { readonly string _rate; Tax(IOptionsMonitor<string> options) => _rate = options.CurrentValue; }", "HS0014")]
+    [InlineData("readonly Tax _tax; class Tax { readonly string _rate; Tax() => _rate = File.ReadAllText(\"a\"); }", "HS0014")]
+    [InlineData("readonly Book _book; class Book { readonly Table<int, int> _rows = new(\"a\"); }", "HS0015")]
+    [InlineData("static readonly Table<int, int> Rows = new(\"a\");", "HS0015")]
+    [InlineData("static readonly Book Shared; class Book { public int Count { get; set; } }", "HS0015")]
+    [InlineData("readonly ImmutableArray<IBook> _books; interface IBook; class Book : Base, IBook; class Base { readonly List<int> _seen; }", "HS0015")]
+    [InlineData("readonly Shelf _shelf; class Shelf(Book book) { object Get() => book; } class Book(int count) { int Next() => count++; }", "HS0015")]
+    [InlineData("readonly Book _book; class Book(Table<int, int> rows, (int, int) pair) { readonly Book _next; object Get() => (rows, pair); }", "")]
+    [InlineData("readonly ILogger<Sum> _log; readonly Func<Sum> _create; int Run() => new Sum().Total++; class Sum { public int Total; }", "")]
+    public async Task Settings_and_the_state_of_helpers_are_found(string members, string rule) =>
+        Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ {members} }}"));
+
+    [Theory]
+    [InlineData("_ = range.Within(1).Within(2);", "HS0016")]
+    [InlineData("_ = range.Within(1, 2).Descending().Within(3L);", "HS0016")]
+    [InlineData("var some = range.Within(1); if (flag) some = some.Within(2);", "HS0016")]
+    [InlineData("if (flag) range = range.Within(1); _ = range.Within(2);", "HS0016")]
+    [InlineData("_ = (flag ? range.Descending() : range).Descending();", "HS0016")]
+    [InlineData("range.Descending();", "HS0016")]
+    [InlineData("_ = rows.Within(1, 2, 3);", "HS0016")]
+    [InlineData("_ = rows.Within(1, 2, 3L, 4);", "HS0016")]
+    [InlineData("_ = rows.Within((1, 2));", "HS0016")]
+    [InlineData("if (flag) range = range.Within(1); else range = range.Within(1, 2);", "")]
+    [InlineData("range = range.Within(1); range = rows.ByKey(); _ = (range.Within(2), range.Within(1, 2, 3L), rows.Within(new object(), 2, new object[1]));", "")]
+    [InlineData("_ = ((TableRange<((int A, int B), string)?, int, int>)null).Within((1, 2), \"a\");", "")]
+    public async Task Ranges_that_do_not_select_what_they_seem_to_are_found(string statements, string rule) => Assert.Equal(rule, await FindAsync(
+        $"class Machine : TypedStateMachine {{ void Run(Table<(int, int, long), int> rows, bool flag) {{ var range = rows.ByKey(); {statements} }} }}"));
+
+    [Theory]
+    [InlineData("readonly Table<Key, int> _rows; record Scoped(int Tenant = 0); record Key(int Id) : Scoped;", "HS0017")]
+    [InlineData("static readonly TableIndex<(int, Key), int> Index; record Key(int Id); record Savings(int Id) : Key(Id);", "HS0017")]
+    [InlineData("readonly Table<(Key, string, Guid, DayOfWeek), int> _rows; abstract record Marker; record Key(int Id) : Marker;", "")]
+    public async Task Keys_that_are_stored_alike_are_found(string members, string rule) =>
+        Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ {members} }}"));
+
+    [Theory]
+    [InlineData("int Run() => Down(1); int Down<T>(T n) => Down(\"a\");", "HS0018")]
+    [InlineData("int Run() => Other.Even(); class Other { public static int Even() => Odd; static int Odd => Even(); }", "HS0018, HS0018")]
+    [InlineData("int Run() { return Down(); int Down() => Down(); }", "HS0018")]
+    [InlineData("int Run(int n) => new[] { n }.Sum(Run);", "HS0018")]
+    [InlineData("void Run() { Func<int, int> down = null; down = n => down(n - 1); down(1); }", "HS0018")]
+    [InlineData("int Run(INode node) => node.Size; interface INode { int Size { get; } } record Pair(INode Left) : INode { public int Size => Left.Size; }", "HS0018")]
+    [InlineData("int Run(A a) => a.Get(); class A { public virtual int Get() => 1; } class B : A { public override int Get() => base.Get(); }", "")]
+    [InlineData("int Count { get => 1; set => _ = Count; } string Name => nameof(Name); int Run() => Run(1); int Run(int n) => n;", "")]
+    [InlineData("object Run() => new Day(1).Next; record Day(int N) { public Day Next => new(N + 1); int Unused() => Unused(); }", "")]
+    [InlineData("public record Tick : ICommand; public void Apply(Tick tick) => Schedule(Now, new Tick());", "")]
+    [InlineData("bool Run(string text) => Regex.IsMatch(text, \"^(a+ ?)*$\");", "HS0019")]
+    [InlineData("bool Run(string text) => Regex.IsMatch(\"a\", text);", "HS0019")]
+    [InlineData("static readonly Regex Spaces = new(\" +$\", RegexOptions.Compiled);", "HS0019")]
+    [InlineData("object Run() => Name; [GeneratedRegex(\"^a*a{1,}$\")] static Regex Name => null;", "HS0019")]
+    [InlineData("readonly Names _names; class Names { readonly Regex _valid; Names() => _valid = new(\"(a+)+b\"); }", "HS0019")]
+    [InlineData("object Run() => (new Regex(\"(a+)+\", RegexOptions.NonBacktracking | RegexOptions.Singleline), new Regex(\"^[A-Z]{3}-[0-9]+$\"));", "")]
+    public async Task Recursion_and_backtracking_are_found(string members, string rule) =>
+        Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ {members} }}"));
+
+    [Fact]
+    public void The_package_exempts_all_later_rules_from_warnings_as_errors_and_the_manual_lists_them() => Assert.All(
+        new DeterminismAnalyzer().SupportedDiagnostics.Select(rule => rule.Id).Where(id => string.CompareOrdinal(id, "HS0005") > 0),
+        id =>
+        {
+            Assert.Contains($"'{id}'))\">$(_HotStuffWarnings);{id}<", Checkout.Read("src/HotStuff.Typed/buildTransitive/HotStuff.Typed.targets"), StringComparison.Ordinal);
+            Assert.Contains($"| {id} |", Checkout.Read("docs/reference/analyzer.md"), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public async Task The_manuals_rules_in_several_files_have_no_findings() =>
+        Assert.Equal("", await FindAsync(Checkout.Read("tests/HotStuff.Node.Tests/Typed/Support/Depot.cs")));
+
     [Fact]
     public async Task A_state_machine_of_bytes_gets_suggestions_only() => Assert.Equal(
         "HS0001 Info", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));
@@ -223,6 +296,7 @@ public sealed class AnalyzerTests
             using System; using System.Collections.Generic; using System.Collections.Immutable; using System.IO; using System.Linq;
             using System.Threading.Tasks; using HotStuff.StateMachine; using HotStuff.Typed;
             using System.ComponentModel.DataAnnotations; using System.Globalization; using System.Text; using System.Text.RegularExpressions;
+            using Microsoft.Extensions.Configuration; using Microsoft.Extensions.Hosting; using Microsoft.Extensions.Logging; using Microsoft.Extensions.Options;
             {{machine}}
             class Annotated { [RegularExpression("a")] public string Name => "a"; }
             interface IClock { long Now { get; } }
