@@ -90,6 +90,9 @@ public sealed class ClientTable
 
     internal IExecutionObserver? Observer { get; set; }
 
+    /// <summary>Null outside a <see cref="ReplicatedState"/>.</summary>
+    internal RequestGuard? Guard { get; set; }
+
     /// <summary>The chain to which session ids are bound.</summary>
     internal ChainId Chain { get; set; }
 
@@ -305,10 +308,7 @@ public sealed class ClientTable
                 if (run.Count == 0)
                     run = new Run(sequence, 0, _results.Length, 0);
                 Observer?.Begin(context, sequence, command.Span);
-                if (Access is null)
-                    Apply(machine, context, command.Span);
-                else
-                    ApplyAllowed(session, machine, context, command.Span, Access);
+                ApplyMarked(session, machine, context, command.Span);
                 window.Add(sequence);
                 run = run with { Count = run.Count + 1 };
             }
@@ -325,12 +325,26 @@ public sealed class ClientTable
         EndRun(ref run);
     }
 
-    private void Apply(IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command)
+    private void ApplyMarked(ClientSession session, IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command)
     {
         var isRead = !_limits.Format.KeepsReads && machine is IStoredMachine stored && stored.IsRead(command);
+        var kind = isRead ? CallKind.Query : CallKind.Command;
+        using var mark = Guard is null ? default : Guard.Begin(kind, context.Height, session.Grant, command);
+        if (Access is null)
+            Apply(machine, context, command, isRead);
+        else
+            ApplyAllowed(session, machine, context, command, isRead);
+    }
+
+    private void Apply(IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command, bool isRead)
+    {
+        var hasResult = true;
         try
         {
-            machine.Apply(context, command, isRead ? _results.OpenRead() : _results.OpenResult());
+            if (isRead && Guard is not null)
+                hasResult = Guard.ApplyRead(machine, context, command, _results.OpenRead());
+            else
+                machine.Apply(context, command, isRead ? _results.OpenRead() : _results.OpenResult());
         }
         catch (Exception exception)
         {
@@ -338,25 +352,33 @@ public sealed class ClientTable
             throw;
         }
 
-        Inspector?.NoteResult(context, command, _results.Open);
-        Observer?.Executed(context, command, _results.Open);
+        if (hasResult)
+        {
+            Inspector?.NoteResult(context, command, _results.Open);
+            Observer?.Executed(context, command, _results.Open);
+        }
+        else
+        {
+            Observer?.Skipped(context, command);
+        }
+
         if (Inspector is { Machine.WasRepeated: true })
             Counters.DuplicatesSuppressed++;
         else
             Counters.CommandsExecuted++;
-        _results.CloseResult();
+        _results.CloseResult(hasResult ? CommandStatus.Executed : CommandStatus.ResultForgotten);
     }
 
     private void ApplyAllowed(
-        ClientSession session, IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command, ClientAccess access)
+        ClientSession session, IStateMachine machine, in CommandContext context, ReadOnlySpan<byte> command, bool isRead)
     {
-        var isAboutRights = RightsCommand.Is(command);
+        var (access, isAboutRights) = (Access!, RightsCommand.Is(command));
         var denial = isAboutRights
             ? access.Apply(session, context, command)
             : access.WhyNot(session.Grant, context.Time) ?? machine.WhyDenied(session.Grant!, command, isQuery: false);
         if (denial is null && !isAboutRights)
         {
-            Apply(machine, context with { Grant = session.Grant }, command);
+            Apply(machine, context with { Grant = session.Grant }, command, isRead);
             return;
         }
 

@@ -10,6 +10,11 @@ internal interface IExecutionObserver
 
     void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result);
 
+    /// <summary>An ordered read was left out, because nobody waits for its result.</summary>
+    void Skipped(in CommandContext context, ReadOnlySpan<byte> read)
+    {
+    }
+
     /// <summary>The client's grant does not allow the command, so the state machine did not run it.</summary>
     void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason)
     {

@@ -42,6 +42,7 @@ public sealed partial class ReplicatedState
         if (limits.Authorities is not null)
             ArgumentNullException.ThrowIfNull(verify);
         Inspector = new Inspector(machine, hasAuthorities: limits.Authorities is not null) { StorageQuota = () => _limits.StorageQuota };
+        Guard = new RequestGuard(Inspector.Machine);
         _clients = new ClientTable(limits, AccessUnder(limits, chain, verify)) { Inspector = Inspector, Chain = chain };
     }
 
@@ -62,6 +63,8 @@ public sealed partial class ReplicatedState
 
     /// <summary>The operator's views of this state.</summary>
     internal Inspector Inspector { get; }
+
+    internal RequestGuard Guard { get; }
 
     internal IExecutionObserver? Observer { get; set; }
 
@@ -148,7 +151,7 @@ public sealed partial class ReplicatedState
             _bytesSinceSnapshot += segment.Encoded.Length;
         if (_limits.Format.WeighsCommands && Stored is { } stored)
             _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
-        _clients.Observer = Observer;
+        (_clients.Observer, _clients.Guard, Guard.Block) = (Observer, Guard, block);
         _historyPayers.Clear();
         var results = new SegmentResults[block.Segments.Count];
         var room = ResultBudget.OfBlock;
@@ -199,8 +202,16 @@ public sealed partial class ReplicatedState
     {
         if (_clients.Access is not { } access)
             return null;
-        var check = new RightsCheck(access, _machine, segment, _clients.GrantOf(segment.Client), Last?.Time);
+        var check = new RightsCheck(access, WhyDeniedBeforeOrdering, segment, _clients.GrantOf(segment.Client), Last?.Time);
         return check.Run(_clients.HasExpired(segment)) with { Epoch = _epoch, Height = Height };
+    }
+
+    private string? WhyDeniedBeforeOrdering(ClientGrant grant, ReadOnlySpan<byte> command)
+    {
+        using var mark = Guard.Begin(CallKind.RightsCheck, Height, grant, command);
+        var denial = Guard.IsBanned ? ReadBans.Reason : _machine.WhyDenied(grant, command, isQuery: false);
+        Guard.ReadReturned();
+        return denial;
     }
 
     /// <summary>The owner of a session's grant; null unless it has a valid one.</summary>
@@ -226,6 +237,10 @@ public sealed partial class ReplicatedState
         ThrowIfFailed();
         return null;
     }
+
+    /// <summary>Marks a client's query as running. The caller then asks the <see cref="Guard"/> whether it is banned.</summary>
+    internal RunningRequest.Scope BeginQuery(ClientId client, ReadOnlySpan<byte> query) =>
+        Guard.Begin(CallKind.Query, Height, _clients.GrantOf(client), query);
 
     /// <summary>Answers <see cref="RightsCommand.CheckGrant"/>; null for the queries of the state machine.</summary>
     internal byte[]? TryCheckGrant(ReadOnlySpan<byte> query) =>

@@ -20,6 +20,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>Called for each command that the state machine runs by itself, before the client's command that triggers it.</summary>
     public Action<OwnCommand>? RanOwnCommand { get; set; }
 
+    /// <summary>The request that is running. A state machine marks its own commands here.</summary>
+    public RunningRequest Running { get; set; } = RunningRequest.InMemory();
+
     /// <summary>Whether the last command was a retry that got the response of an earlier execution. The result does not show it.</summary>
     public virtual bool WasRepeated => false;
 
@@ -60,6 +63,17 @@ internal class MachineViews(IStateMachine machine)
 
     /// <summary>The name and arguments of an untrusted command or query, which may be truncated.</summary>
     public virtual (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => (null, Shown.Text(command));
+
+    /// <summary>Splits an untrusted command or query. It is called for every request, so it must be quick.</summary>
+    public virtual RequestText TextOf(ReadOnlySpan<byte> request) => new(name: [], request);
+
+    public virtual bool IsOfChangeFeed(ReadOnlySpan<byte> query) => false;
+
+    /// <summary>The response that tells a client why its read has failed; null if there is no such response.</summary>
+    public virtual byte[]? FailureOf(ReadOnlySpan<byte> read, string reason) => null;
+
+    /// <summary>A command that changes the state exactly as any <see cref="IStoredMachine.IsRead"/> does, but runs no query.</summary>
+    public virtual ReadOnlySpan<byte> EmptyRead => [];
 
     /// <summary>The identifier that all retries of a command share, if it has one.</summary>
     public virtual string? RequestIdOf(ReadOnlySpan<byte> command) => null;

@@ -5,7 +5,11 @@ namespace HotStuff.StateMachine;
 /// <summary>Predicts whether execution would deny the commands of one batch. It changes no state.</summary>
 /// <remarks><paramref name="now"/> is the last block's time, so that a replica's wrong clock denies nothing.</remarks>
 internal sealed class RightsCheck(
-    ClientAccess access, IStateMachine machine, CommandSegment segment, ClientGrant? grant, DateTimeOffset? now)
+    ClientAccess access,
+    Func<ClientGrant, ReadOnlySpan<byte>, string?> whyDenied,
+    CommandSegment segment,
+    ClientGrant? grant,
+    DateTimeOffset? now)
 {
     // The session's grant after the commands that were checked so far.
     private ClientGrant? _grant = grant;
@@ -70,7 +74,7 @@ internal sealed class RightsCheck(
     {
         try
         {
-            return machine.WhyDenied(_grant!, command, isQuery: false);
+            return whyDenied(_grant!, command);
         }
         catch (Exception)
         {

@@ -100,6 +100,25 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         var request => (Shown.Text(Envelope.NameOf(request.Body)), Shown.Json(Envelope.JsonOf(request.Body))),
     };
 
+    public override ReadOnlySpan<byte> EmptyRead => [(byte)RequestKind.Tick];
+
+    // Reading the whole envelope would cost more than the mark.
+    public override RequestText TextOf(ReadOnlySpan<byte> request)
+    {
+        var start = request is [(byte)RequestKind.Query, ..] ? 1 : Envelope.CommandBytes;
+        // A subscriber's retries ask for different blocks.
+        if (IsOfChangeFeed(request))
+            return new("ReadChanges"u8, []);
+        if (request.Length <= start || !Envelope.IsCall(request[start..]))
+            return new(name: [], request);
+        return new(Envelope.NameOf(request[start..]), Envelope.JsonOf(request[start..]));
+    }
+
+    public override bool IsOfChangeFeed(ReadOnlySpan<byte> query) => query is [(byte)RequestKind.Changes, ..];
+
+    public override byte[]? FailureOf(ReadOnlySpan<byte> read, string reason) =>
+        IsOfChangeFeed(read) ? null : Envelope.Answer(AnswerKind.Failed, reason);
+
     public override string? RequestIdOf(ReadOnlySpan<byte> command) =>
         Envelope.Read(command) is { IsCommand: true } request ? Convert.ToHexStringLower(request.Id) : null;
 

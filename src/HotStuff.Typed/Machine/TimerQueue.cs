@@ -56,6 +56,7 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
         // A timer is never refused. Otherwise a member could fill its quota to cancel a timer on which others rely.
         state.Store.Ledger?.ChargeCreatorOf(key);
         state.Store.DeleteCharged(key);
+        using var mark = views.Running.BeginOwn(CallKind.Timer, state.Context.Height, new(Envelope.NameOf(call), Envelope.JsonOf(call)));
         var result = handlers.Run(call, handlers.TryParse(call, isQuery: false), ChangeCause.Timer);
         views.ReportOwn(ChangeCause.Timer, state.Context, call, result);
         labels.ReportTimer(call, result);

@@ -19,6 +19,8 @@ internal sealed class VersionStarter(
         var mayContinue = walk.TryStartStep(state.Context.Height, state.Format.StartsVersionInSteps ? rules.StepBytes : null);
         while (mayContinue && !HasBegun)
         {
+            var number = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{state.VersionBegun + 1}"));
+            using var mark = views.Running.BeginOwn(CallKind.VersionStart, state.Context.Height, new(number, arguments: []));
             using var scope = new TableScope(state.Tables, isCommand: true);
             state.Clock.Phase = Continue(walk);
             mayContinue = state.Clock.Phase == VersionPhase.InForce;
