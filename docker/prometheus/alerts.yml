@@ -45,6 +45,20 @@ groups:
           summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
           manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
 
+      - alert: HotStuffRequestHangs
+        expr: hotstuff_hung_height
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} does not return from the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.member }} of {{ . }}{{ end }} at block {{ $value | printf "%.0f" }}.'
+          manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+
+      - alert: HotStuffReadBanned
+        expr: hotstuff_banned_reads > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} rejects the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.member }} of {{ . }}{{ end }}, which has hung or crashed it.'
+          manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+
       - alert: HotStuffStateDiscarded
         expr: increase(hotstuff_states_discarded_total[1h]) > 0
         labels: { severity: warning }

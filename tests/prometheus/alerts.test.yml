@@ -276,6 +276,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffReplicaDiverged", instance="a"}', value: 1 }
 
+  - name: a query hangs, and is banned after the restart
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_hung_height{job="hotstuff", instance="a", kind="query", name="Find", member="beta"}', values: '_ 22 stale' }
+      - { series: 'hotstuff_banned_reads{job="hotstuff", instance="a", kind="query", name="Find", member="beta"}', values: '_ _ 1x5' }
+    alert_rule_test:
+      - alertname: HotStuffRequestHangs
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { job: hotstuff, instance: a, kind: query, name: Find, member: beta, severity: critical }
+            exp_annotations:
+              summary: a does not return from the query Find of beta at block 22.
+              manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReadBanned", instance="a"}', value: 1 }
+
   - name: a replica replaces its state between two samples
     interval: 1m
     input_series:

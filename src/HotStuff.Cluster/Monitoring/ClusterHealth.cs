@@ -13,7 +13,7 @@ internal enum HealthVerdict
 
     NoQuorum,
 
-    /// <summary>A quorum seems to work, but commands wait and nothing is committed.</summary>
+    /// <summary>A quorum seems to work, but commands wait and nothing is committed. Or a request hangs.</summary>
     Stalled,
 }
 
@@ -49,7 +49,8 @@ internal sealed record ClusterHealth(
         var culprits = node.Evidence.Where(evidence => evidence.Epoch == epoch.Epoch).Select(evidence => evidence.Culprit).ToHashSet();
         var validators = epoch.Validators.Select(validator => (validator.Replica, State: StateOf(validator.Replica))).ToList();
         var working = validators.Count(validator => validator.State == ValidatorState.Working);
-        var verdict = working < epoch.Committee.Quorum ? HealthVerdict.NoQuorum
+        var verdict = report.Status.Hung is not null ? HealthVerdict.Stalled
+            : working < epoch.Committee.Quorum ? HealthVerdict.NoQuorum
             : report.Stalled is not null ? HealthVerdict.Stalled
             : working < validators.Count ? HealthVerdict.Degraded
             : HealthVerdict.Healthy;

@@ -111,6 +111,9 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>The protocol's status; null during start-up.</summary>
     public ProtocolStatus? Protocol { get; init; }
 
+    /// <summary>Null if the executor has answered in time.</summary>
+    internal BusyExecutor? Busy { get; init; }
+
     /// <summary>Null unless a storage quota is in force.</summary>
     internal StateMachine.StorageUsage? Storage { get; init; }
 

@@ -22,6 +22,9 @@ public sealed class NodeCounters
     /// <summary>Null unless the state machine's requests have names.</summary>
     internal RequestCounters? Requests { get; set; }
 
+    /// <summary>Null without a data directory.</summary>
+    internal StateMachine.ReadBans? Bans { get; set; }
+
     internal PeerActivity Peers { get; } = new();
 
     /// <summary>How often the state has differed from a certified checkpoint.</summary>

@@ -31,7 +31,9 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
             return new($"{problem}", NoSigner);
         if (report is null)
             return new($"it does not answer", NoAnswer);
-        if (report.Protocol is not { } protocol)
+        if (report.Busy is { Hung: { } request } hang)
+            return new($"{request} has been running for {hang.For.TotalSeconds:0} s", Hung);
+        if (report.Protocol is not { } protocol || report.Busy is { IsStarting: true })
             return new($"it is starting", Starting);
 
         var status = report.Status;
@@ -70,6 +72,8 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         var behind = status.HighQcView.Number - protocol.CommittedView.Number;
         if (behind > MaxLag)
             return new($"the last committed block is {behind} views behind the highest certificate", Behind);
+        if (report.Busy is { } busy && busy.For >= StateMachine.HangDetector.Threshold)
+            return new($"its state machine has been busy for {busy.For.TotalSeconds:0} s", NoProgress);
         if (report.Stalled is { } stalled)
             return new($"commands have waited for {stalled.TotalSeconds:0} s, and nothing was committed", Stalled);
         return Ready;

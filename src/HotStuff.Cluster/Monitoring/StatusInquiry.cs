@@ -43,6 +43,12 @@ public sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool 
 
     internal IReadOnlyList<StateMachine.ResponseShare>? Responses { get; init; }
 
+    /// <summary>Whether only the executor may answer, which shows that it has restored its state.</summary>
+    internal bool AwaitsStart { get; init; }
+
+    /// <summary>Null if the executor has answered.</summary>
+    internal BusyExecutor? Busy { get; init; }
+
     internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
 
     internal StatusInquiry About(Replica replica, PeersSnapshot peers) => this with

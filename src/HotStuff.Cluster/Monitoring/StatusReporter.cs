@@ -37,7 +37,8 @@ internal sealed class StatusReporter(
         while (!shutdown.HasBegun)
         {
             using var bound = new CancellationTokenSource(AnswerBound, opened.Runtime.Time);
-            var answer = actors.Consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), bound.Token);
+            var inquiry = new StatusInquiry(this, 0, WithDigest: false) { AwaitsStart = true };
+            var answer = actors.Consensus.Ask<StatusInquiry>(inquiry, bound.Token);
             await Task.WhenAny(opened.Runtime.Relay(answer), opened.Runtime.Relay(shutdown.WhenStopped));
             if (answer.IsCompletedSuccessfully)
                 return true;
@@ -67,6 +68,7 @@ internal sealed class StatusReporter(
         {
             Protocol = inquiry.Replica,
             Peers = StatesOf(inquiry.Peers),
+            Busy = inquiry.Busy,
             Storage = inquiry.Storage,
             HistoryUsage = actors.Accounts.History.Ledger?.Usage(opened.Runtime.Time.GetUtcNow()),
             Responses = inquiry.Responses,
@@ -105,6 +107,7 @@ internal sealed class StatusReporter(
             CommandsExecuted = inquiry.CommandsExecuted,
             Duplicates = inquiry.DuplicatesSuppressed,
             StateDigest = inquiry.Digest,
+            Hung = inquiry.Busy?.Hung,
             DivergedAt = actors.Checksums.DivergedAt,
             Blocks = actors.Counters.BlocksCommitted,
             Version = ProgramVersion.Text,

@@ -24,6 +24,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private readonly ServedCheckpoints _served = new(opened.Runtime.Time) { Observers = opened.Epochs.Known.Observers };
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
+    private HangFiles? _hangFiles;
     private IStateBackend _backend = HeapState.Unused;
     private volatile PeersSnapshot _latestPeers = PeersSnapshot.Empty;
 
@@ -75,6 +76,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         if (_epochs.ClientKeys is { } clientKeys)
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
         var state = CreateState(stateMachine);
+        PrepareGuard(state.Guard, stateMachine);
         _backend = OpenBackend(state);
         opened.Unnamed?.Load(_backend, _store.CommittedHeight);
         _traces = CommandTraces.Create(settings.Traces, opened.Self, Time);
@@ -86,7 +88,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var peers = StartPeers(current);
         var archive = StartArchive();
         var snapshots = StartSnapshots(current, peers, archive);
-        var executor = StartExecutor(current, state, gateway, snapshots);
+        var (executor, executorWatch) = StartExecutor(state, gateway, snapshots);
         Inspected = new InspectedReplica(executor, state.Inspector, _store, Time);
         var proofs = StartProofs(current, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
@@ -114,6 +116,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Crypto = crypto,
             Pacemaker = pacemaker,
             Executor = executor,
+            ExecutorWatch = executorWatch,
             Sync = sync,
             Gateway = gateway,
             ObserverRelay = StartWatched("observers", ObserverNodeRelay.Props(peers)),
@@ -143,8 +146,12 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// <inheritdoc cref="IStateBackend.SaveForRestart"/>
     public void SaveState() => _backend.SaveForRestart();
 
-    /// <summary>Closes the state's database, if it has one. Call it after <see cref="StopAsync"/>.</summary>
-    public void Dispose() => _backend.Dispose();
+    /// <summary>Closes the state's files. Call it after <see cref="StopAsync"/>.</summary>
+    public void Dispose()
+    {
+        _hangFiles?.Dispose();
+        _backend.Dispose();
+    }
 
     private ReplicatedState CreateState(IStateMachine stateMachine) =>
         new(stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
@@ -154,6 +161,16 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Inspector = { Names = () => _epochs.Known.Names },
             Clock = Time,
         };
+
+    private void PrepareGuard(RequestGuard guard, IStateMachine stateMachine)
+    {
+        guard.SkipsReadsOf = new PastBlocks(_store.CommittedHeight, Time).Contains;
+        if (!opened.Environment.WatchesExecutor || settings.Durability == Durability.Memory)
+            return;
+        _hangFiles = new HangFiles(settings.DataDirectory, stateMachine, _system.Log);
+        _hangFiles.Attach(guard, _epochs.Known.Names, Time);
+        Counters.Bans = guard.Bans;
+    }
 
     private IStateBackend OpenBackend(ReplicatedState state)
     {
@@ -265,9 +282,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return store.Archiver;
     }
 
-    private IActorRef StartExecutor(CurrentEpoch current, ReplicatedState state, IActorRef gateway, IActorRef snapshots)
+    private (IActorRef Executor, IActorRef? Watch) StartExecutor(ReplicatedState state, IActorRef gateway, IActorRef snapshots)
     {
-        var props = ExecutorActor.Props(new ExecutorSetup
+        var setup = new ExecutorSetup
         {
             Chain = genesis.ChainId,
             State = state,
@@ -284,9 +301,13 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Counters = Counters,
             Traces = _traces,
             Time = Time,
-        });
+        };
         var dispatcher = settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher;
-        return StartWatched("executor", props.WithDispatcher(dispatcher));
+        var executor = StartWatched("executor", ExecutorActor.Props(setup).WithDispatcher(dispatcher));
+        if (!opened.Environment.WatchesExecutor)
+            return (executor, null);
+        var hangs = new HangWatch(state.Guard.Running, state.Inspector.Names, settings.ReadTimeout, _system.Log);
+        return (executor, StartWatched("hangs", ActorProps.Of(() => new ExecutorWatchActor(executor, setup, hangs))));
     }
 
     private IActorRef StartProofs(CurrentEpoch current, IStateMachine stateMachine)

@@ -23,6 +23,9 @@ internal class NodeEnvironment(HostRuntime runtime)
 
     public HostRuntime Runtime => runtime;
 
+    /// <summary>False if all actors share one thread, so that none could notice a hang.</summary>
+    public virtual bool WatchesExecutor => true;
+
     public static NodeEnvironment Of(ActorSystem system) => system.Settings.Setup.Get<EnvironmentSetup>().GetOrElse(null!)?.Value ?? Real;
 
     /// <summary>The epoch that the operator has given to this replica; null if none.</summary>

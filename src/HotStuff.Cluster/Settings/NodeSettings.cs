@@ -118,6 +118,9 @@ public sealed record NodeSettings
     /// <summary>The signer process that has this replica's keys.</summary>
     internal SignerSettings Signer { get; init; } = new(null, null);
 
+    /// <summary>Null unless the host wants its process to exit when a read hangs.</summary>
+    internal ReadTimeout? ReadTimeout { get; init; }
+
     /// <summary>The log sink, unless loggers are named; null for the console.</summary>
     internal ActorLog? Log { get; init; }
 

@@ -51,6 +51,9 @@ public sealed record NodeStatus
     /// <summary>What the replica tells clients about its readiness.</summary>
     internal ReplicaCondition Condition { get; init; }
 
+    /// <summary>The request from which the state machine does not return, if any.</summary>
+    internal StateMachine.NamedRequest? Hung { get; init; }
+
     /// <summary>The unverified certificate of the replica's highest certified block.</summary>
     public QuorumCertificate? HighestCertified { get; init; }
 

@@ -26,6 +26,9 @@ internal enum ReplicaCondition
     Stalled = 17,
     InSalvage = 18,
 
-    /// <summary>The caller has seen the replica wait, but not for long enough to call it <see cref="Stalled"/>.</summary>
+    /// <summary>The replica has been waiting, but not for long enough to call it <see cref="Stalled"/>.</summary>
     NoProgress = 19,
+
+    /// <summary>The state machine does not return from a request.</summary>
+    Hung = 20,
 }

@@ -23,6 +23,21 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
+    public async Task A_hung_request_is_exported_until_it_returns()
+    {
+        await using var server = await ServerUnderTest.StartAsync();
+        var healthy = server.Node.Report;
+        Hang(server);
+
+        var served = await server.Client.GetStringAsync("/metrics");
+
+        Assert.Matches("hotstuff_hung_height{kind=\"query\",member=\"beta\",name=\"Find\"[^}]*} 22", served);
+        Assert.Matches("hotstuff_banned_reads{[^}]*name=\"Find\"[^}]*} 1", served);
+        server.Node.Report = healthy;
+        await Eventually.Holds(async () => !(await server.Client.GetStringAsync("/metrics")).Contains("hung_height{", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Documentation_and_metrics_are_of_the_same_names_and_types()
     {
         await using var server = await ServerUnderTest.StartAsync();
@@ -30,6 +45,7 @@ public sealed partial class MetricsTests
         NodeInstruments.CommitLatency.Record(0.01, NodeInstruments.Tag(server.Node.Self));
         NodeInstruments.BlockCommands.Record(4, NodeInstruments.Tag(server.Node.Self));
         server.Node.Expiries[Expiring.HttpCertificate] = () => DateTimeOffset.UnixEpoch;
+        Hang(server);
         GC.Collect();
         Assert.Throws<InvalidOperationException>(Fail);
 
@@ -189,6 +205,13 @@ public sealed partial class MetricsTests
         };
 
         Assert.Equal(expected, Value(await server.Client.GetStringAsync("/metrics"), "hotstuff_clock_difference_seconds"));
+    }
+
+    private static void Hang(ServerUnderTest server)
+    {
+        var (request, report) = (new NamedRequest(CallKind.Query, "Find", "beta", new Height(22)), server.Node.Report!);
+        server.Node.Report = report with { Status = report.Status with { Hung = request } };
+        server.Node.Counters.Bans = new([new(request, "", 0, Chances: 0, DateTimeOffset.MaxValue)], TimeProvider.System, _ => { });
     }
 
     private static void Fail() => throw new InvalidOperationException("counted by the runtime");

@@ -107,6 +107,20 @@ public sealed class ChainHealthTests
     public void A_version_cannot_carry_a_message(string version, bool isShown) =>
         Assert.Equal(isShown ? version : "invalid", WireValues.Status(default, new StatusReply { Version = version }).Version);
 
+    [Fact]
+    public void A_hung_request_is_named_but_a_liar_can_neither_write_a_message_nor_choose_the_advice()
+    {
+        var (hung, liar) = (Hangs("Pay"), Hangs("x\nrun this"));
+
+        Assert.Equal(
+            ["  r0, r1: the command Pay of beta at block 22 does not return", "  r2: the command x?run?this of beta at block 22 does not return"],
+            Of(hung, hung, liar, Good).Lines().Skip(1));
+        Assert.Contains("halted: see \"A request hangs", Of(hung, hung, Good, Good).Failure(), StringComparison.Ordinal);
+        Assert.Contains("Nothing is committed", Of(liar, null, Good, Good).Failure(), StringComparison.Ordinal);
+
+        static StatusReply Hangs(string name) => new(Says(Hung)) { HungKind = 1, HungName = name, HungMember = "beta", HungHeight = 22 };
+    }
+
     private static StatusReply Says(ReplicaCondition condition) => new() { PeersProven = 3, Condition = (uint)condition };
 
     private static ChainHealth Of(params StatusReply?[] replies) => new(

@@ -136,7 +136,7 @@ public sealed partial class ConsensusActor : UntypedActor
                 OnPeersChanged(changed);
                 break;
             case StatusInquiry inquiry:
-                _setup.Executor.Tell(inquiry.About(_setup.Replica, _interpreter.Peers), Sender);
+                (_setup.ExecutorWatch ?? _setup.Executor).Tell(inquiry.About(_setup.Replica, _interpreter.Peers), Sender);
                 break;
             case OperatorRequest request:
                 OnOperator(request);

@@ -44,6 +44,9 @@ internal sealed record ConsensusSetup
 
     public required IActorRef Executor { get; init; }
 
+    /// <summary>Takes the status inquiries for the executor; null if nothing watches the executor.</summary>
+    public IActorRef? ExecutorWatch { get; init; }
+
     public required IActorRef Sync { get; init; }
 
     public required IActorRef Gateway { get; init; }

@@ -84,6 +84,9 @@ internal sealed class ChangePusher(
     {
         try
         {
+            using var mark = state.BeginQuery(subscriber.Client, subscriber.Topic.Span);
+            if (state.Guard.IsBanned)
+                return null;
             // A grant can expire or be revoked at any block.
             if (state.Feed is not { } feed || state.WhyNotQuery(subscriber.Client, subscriber.Topic.Span, out var grant) is not null)
                 return null;

@@ -127,7 +127,12 @@ internal sealed class QueryScheduler(
         byte[] result;
         try
         {
-            if (ask.LatestDigest is null)
+            using var mark = state.BeginQuery(ask.Client, ask.Query.Span);
+            if (state.Guard.IsBanned)
+            {
+                state.Guard.Reject(ask.Query.Span, _answer);
+            }
+            else if (ask.LatestDigest is null)
             {
                 denial = state.Query(ask.Client, ask.Query.Span, _answer);
             }
@@ -137,11 +142,13 @@ internal sealed class QueryScheduler(
                 return (default, QueryOutcome.Behind);
             }
 
+            state.Guard.ReadReturned();
             result = denial is null ? _answer.WrittenSpan.ToArray() : Encoding.UTF8.GetBytes(denial);
         }
         catch (Exception exception)
         {
             // Queries do not change the state. If even a lack of memory stopped the node, one client could stop all replicas.
+            state.Guard.ReadReturned();
             Warn(exception);
             Count(ask, began, RequestOutcome.Failed);
             return (default, QueryOutcome.Failed);

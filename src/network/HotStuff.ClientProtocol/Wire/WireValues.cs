@@ -138,6 +138,10 @@ internal static class WireValues
         Remembering = status.IsRemembering,
         Stopping = status.IsStopping,
         Condition = (uint)status.Condition,
+        HungKind = (uint)(status.Hung?.Kind ?? 0),
+        HungName = status.Hung?.Name ?? "",
+        HungMember = status.Hung?.Member ?? "",
+        HungHeight = (ulong)(status.Hung?.Height.Number ?? 0),
         HighestCertified = status.HighestCertified is { } certificate
             ? UnsafeByteOperations.UnsafeWrap(CertificateCodec.Encode(certificate))
             : ByteString.Empty,
@@ -194,6 +198,9 @@ internal static class WireValues
         IsRemembering = reply.Remembering,
         IsStopping = reply.Stopping,
         Condition = (ReplicaCondition)Small(reply.Condition) is var known && Enum.IsDefined(known) ? known : ReplicaCondition.NotReady,
+        Hung = reply.HungKind == 0
+            ? null
+            : new((StateMachine.CallKind)Small(reply.HungKind), reply.HungName, reply.HungMember, Height(reply.HungHeight)),
         HighestCertified = Certificate(reply.HighestCertified),
     };
 
@@ -204,7 +211,7 @@ internal static class WireValues
     /// <summary>Oversized numbers saturate to an id that no replica has.</summary>
     public static ReplicaId Replica(uint number) => new(Small(number));
 
-    // The version is the only text of a status that people are shown, so it must not hold a message.
+    // People are shown the version, so it must not hold a message.
     private static bool IsVersion(string text) =>
         text.Length <= 48 && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '+');
 

@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
             "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
             "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
-            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLxBwoL",
+            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLBCAoL",
             "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
             "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
             "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
@@ -116,20 +116,21 @@ namespace HotStuff.ClientProtocol {
             "Y2gYPCABKAQSFAoMb25seV9mb2xsb3dzGD0gASgIEg0KBWZsb29yGD4gASgE",
             "EhkKEWhpZ2hlc3RfY2VydGlmaWVkGD8gASgMEhMKC3JlbWVtYmVyaW5nGEAg",
             "ASgIEhAKCHN0b3BwaW5nGEEgASgIEhEKCWNvbmRpdGlvbhhCIAEoDRIUCgxz",
-            "bG93X21lbWJlcnMYQyADKA0iGwoKRXBvY2hCZWdhbhINCgVlcG9jaBgBIAEo",
-            "BCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgEIhwKCUhhbmRv",
-            "dmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bvc2VFcG9jaBIKCgJpZBgB",
-            "IAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRyYXdhbBgDIAEoDCIsCg1F",
-            "cG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3Byb2JsZW0YAiABKAkiLQoO",
-            "QWRkcmVzc05vdGljZXMSCgoCaWQYASABKAQSDwoHZW5jb2RlZBgCIAMoDCLt",
-            "AQoNQmFja3VwUmVxdWVzdBIxCgRraW5kGAEgASgOMiMuaG90c3R1ZmYuY2xp",
-            "ZW50LkJhY2t1cFJlcXVlc3QuS2luZBIPCgdzdWJqZWN0GAIgASgMEg4KBm51",
-            "bWJlchgDIAEoBBIQCghhcmd1bWVudBgEIAEoDCJ2CgRLaW5kEg0KCUNIQUxM",
-            "RU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNLUE9JTlQQAhIMCghN",
-            "QU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIKCgZCTE9DS1MQBhIN",
-            "CglDT01QTEVURUQQByIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIR",
-            "Cglpc19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29s",
-            "YgZwcm90bzM="));
+            "bG93X21lbWJlcnMYQyADKA0SEQoJaHVuZ19raW5kGEYgASgNEhEKCWh1bmdf",
+            "bmFtZRhHIAEoCRITCgtodW5nX21lbWJlchhIIAEoCRITCgtodW5nX2hlaWdo",
+            "dBhJIAEoBCIbCgpFcG9jaEJlZ2FuEg0KBWVwb2NoGAEgASgEIiEKEEhhbmRv",
+            "dmVyc1JlcXVlc3QSDQoFc2luY2UYASABKAQiHAoJSGFuZG92ZXJzEg8KB2Vu",
+            "Y29kZWQYASADKAwiPgoMUHJvcG9zZUVwb2NoEgoKAmlkGAEgASgEEg4KBmNo",
+            "YW5nZRgCIAEoDBISCgp3aXRoZHJhd2FsGAMgASgMIiwKDUVwb2NoUHJvcG9z",
+            "ZWQSCgoCaWQYASABKAQSDwoHcHJvYmxlbRgCIAEoCSItCg5BZGRyZXNzTm90",
+            "aWNlcxIKCgJpZBgBIAEoBBIPCgdlbmNvZGVkGAIgAygMIu0BCg1CYWNrdXBS",
+            "ZXF1ZXN0EjEKBGtpbmQYASABKA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3Vw",
+            "UmVxdWVzdC5LaW5kEg8KB3N1YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgE",
+            "EhAKCGFyZ3VtZW50GAQgASgMInYKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
+            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
+            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
+            "RBAHIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEgAygMEhEKCWlzX2Rlbmll",
+            "ZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJvdG9jb2xiBnByb3RvMw=="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -157,7 +158,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -8606,6 +8607,10 @@ namespace HotStuff.ClientProtocol {
       stopping_ = other.stopping_;
       condition_ = other.condition_;
       slowMembers_ = other.slowMembers_.Clone();
+      hungKind_ = other.hungKind_;
+      hungName_ = other.hungName_;
+      hungMember_ = other.hungMember_;
+      hungHeight_ = other.hungHeight_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -9213,6 +9218,57 @@ namespace HotStuff.ClientProtocol {
       get { return slowMembers_; }
     }
 
+    /// <summary>Field number for the "hung_kind" field.</summary>
+    public const int HungKindFieldNumber = 70;
+    private uint hungKind_;
+    /// <summary>
+    /// The request from which the state machine does not return. Anyone can ask for a status, so the arguments are left out.
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public uint HungKind {
+      get { return hungKind_; }
+      set {
+        hungKind_ = value;
+      }
+    }
+
+    /// <summary>Field number for the "hung_name" field.</summary>
+    public const int HungNameFieldNumber = 71;
+    private string hungName_ = "";
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public string HungName {
+      get { return hungName_; }
+      set {
+        hungName_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
+    /// <summary>Field number for the "hung_member" field.</summary>
+    public const int HungMemberFieldNumber = 72;
+    private string hungMember_ = "";
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public string HungMember {
+      get { return hungMember_; }
+      set {
+        hungMember_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
+    /// <summary>Field number for the "hung_height" field.</summary>
+    public const int HungHeightFieldNumber = 73;
+    private ulong hungHeight_;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong HungHeight {
+      get { return hungHeight_; }
+      set {
+        hungHeight_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -9274,6 +9330,10 @@ namespace HotStuff.ClientProtocol {
       if (Stopping != other.Stopping) return false;
       if (Condition != other.Condition) return false;
       if(!slowMembers_.Equals(other.slowMembers_)) return false;
+      if (HungKind != other.HungKind) return false;
+      if (HungName != other.HungName) return false;
+      if (HungMember != other.HungMember) return false;
+      if (HungHeight != other.HungHeight) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -9327,6 +9387,10 @@ namespace HotStuff.ClientProtocol {
       if (Stopping != false) hash ^= Stopping.GetHashCode();
       if (Condition != 0) hash ^= Condition.GetHashCode();
       hash ^= slowMembers_.GetHashCode();
+      if (HungKind != 0) hash ^= HungKind.GetHashCode();
+      if (HungName.Length != 0) hash ^= HungName.GetHashCode();
+      if (HungMember.Length != 0) hash ^= HungMember.GetHashCode();
+      if (HungHeight != 0UL) hash ^= HungHeight.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -9523,6 +9587,22 @@ namespace HotStuff.ClientProtocol {
         output.WriteUInt32(Condition);
       }
       slowMembers_.WriteTo(output, _repeated_slowMembers_codec);
+      if (HungKind != 0) {
+        output.WriteRawTag(176, 4);
+        output.WriteUInt32(HungKind);
+      }
+      if (HungName.Length != 0) {
+        output.WriteRawTag(186, 4);
+        output.WriteString(HungName);
+      }
+      if (HungMember.Length != 0) {
+        output.WriteRawTag(194, 4);
+        output.WriteString(HungMember);
+      }
+      if (HungHeight != 0UL) {
+        output.WriteRawTag(200, 4);
+        output.WriteUInt64(HungHeight);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -9711,6 +9791,22 @@ namespace HotStuff.ClientProtocol {
         output.WriteUInt32(Condition);
       }
       slowMembers_.WriteTo(ref output, _repeated_slowMembers_codec);
+      if (HungKind != 0) {
+        output.WriteRawTag(176, 4);
+        output.WriteUInt32(HungKind);
+      }
+      if (HungName.Length != 0) {
+        output.WriteRawTag(186, 4);
+        output.WriteString(HungName);
+      }
+      if (HungMember.Length != 0) {
+        output.WriteRawTag(194, 4);
+        output.WriteString(HungMember);
+      }
+      if (HungHeight != 0UL) {
+        output.WriteRawTag(200, 4);
+        output.WriteUInt64(HungHeight);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -9855,6 +9951,18 @@ namespace HotStuff.ClientProtocol {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(Condition);
       }
       size += slowMembers_.CalculateSize(_repeated_slowMembers_codec);
+      if (HungKind != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeUInt32Size(HungKind);
+      }
+      if (HungName.Length != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeStringSize(HungName);
+      }
+      if (HungMember.Length != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeStringSize(HungMember);
+      }
+      if (HungHeight != 0UL) {
+        size += 2 + pb::CodedOutputStream.ComputeUInt64Size(HungHeight);
+      }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
       }
@@ -10001,6 +10109,18 @@ namespace HotStuff.ClientProtocol {
         Condition = other.Condition;
       }
       slowMembers_.Add(other.slowMembers_);
+      if (other.HungKind != 0) {
+        HungKind = other.HungKind;
+      }
+      if (other.HungName.Length != 0) {
+        HungName = other.HungName;
+      }
+      if (other.HungMember.Length != 0) {
+        HungMember = other.HungMember;
+      }
+      if (other.HungHeight != 0UL) {
+        HungHeight = other.HungHeight;
+      }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
 
@@ -10205,6 +10325,22 @@ namespace HotStuff.ClientProtocol {
             slowMembers_.AddEntriesFrom(input, _repeated_slowMembers_codec);
             break;
           }
+          case 560: {
+            HungKind = input.ReadUInt32();
+            break;
+          }
+          case 570: {
+            HungName = input.ReadString();
+            break;
+          }
+          case 578: {
+            HungMember = input.ReadString();
+            break;
+          }
+          case 584: {
+            HungHeight = input.ReadUInt64();
+            break;
+          }
         }
       }
     #endif
@@ -10407,6 +10543,22 @@ namespace HotStuff.ClientProtocol {
           case 538:
           case 536: {
             slowMembers_.AddEntriesFrom(ref input, _repeated_slowMembers_codec);
+            break;
+          }
+          case 560: {
+            HungKind = input.ReadUInt32();
+            break;
+          }
+          case 570: {
+            HungName = input.ReadString();
+            break;
+          }
+          case 578: {
+            HungMember = input.ReadString();
+            break;
+          }
+          case 584: {
+            HungHeight = input.ReadUInt64();
             break;
           }
         }
@@ -12357,4 +12509,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// d26143771a05ed5dfb10a26595aaec630b9a80a900091c515cb42b0ee6853f9d src/network/HotStuff.ClientProtocol/proto/client.proto
+// 841bf0c615183212f0edb3f9d9cc1d96129a34db2818692779e258789048f9e9 src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -1,5 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
 using static HotStuff.Client.ReplicaCondition;
 
 namespace HotStuff.CommandLine;
@@ -78,8 +79,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     {
         var verb = Verdict == ChainVerdict.Unknown && WaitingCount == 0 ? "answer" : "are ready";
         yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {verb}, and a commit needs {_committee.Quorum}.";
-        foreach (var same in _faults.GroupBy(fault => fault.Condition, fault => fault.Replica))
-            yield return $"  {names.Labels(same)}: {Describe(same.Key)}";
+        foreach (var same in _faults.GroupBy(fault => Describe(fault.Replica, fault.Condition), fault => fault.Replica))
+            yield return $"  {names.Labels(same)}: {same.Key}";
         if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)
             yield return $"  {slow}: slow as a leader; see \"A replica is slow\" in docs/operate/troubleshooting.md";
         var older = chain.Replicas.OfType<NodeStatus>().Where(status => status.Condition == Unreported).Select(status => status.Replica);
@@ -106,7 +107,13 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     // A salvage can lose commands, so liars must not be able to recommend one.
     private string Advice() => _faults.Count(fault => fault.Condition == AwaitsSalvage) >= _committee.OneHonest
         ? "\"Restore a lost chain\" in docs/operate/backup.md"
+        : _faults.Count(fault => fault.Condition == Hung) >= _committee.OneHonest ? NamedRequest.Manual
         : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
+
+    private string Describe(ReplicaId replica, ReplicaCondition condition) =>
+        condition == Hung && chain.Replicas.FirstOrDefault(one => one?.Replica == replica)?.Hung is { } request
+            ? $"{request} does not return"
+            : Describe(condition);
 
     private static ReplicaCondition Observe(NodeStatus? status, ChainStatus now, ChainStatus? earlier)
     {

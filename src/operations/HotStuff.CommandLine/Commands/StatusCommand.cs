@@ -83,6 +83,7 @@ internal sealed class StatusCommand : HostCommand
         Observer = isObserver,
         Member = health.Names.Of(validator.Replica),
         Condition = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Observe(status).ToString()),
+        HungRequest = status?.Hung?.ToString(),
         Slow = !isObserver && health.IsSlow(validator.Replica),
         // The file is an array, which has no other place for it.
         Verdict = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Verdict.ToString()),

@@ -56,6 +56,7 @@ public sealed class HotStuffPalette : ICommandPalette
             status.Version,
             Rules = status.RulesVersion,
             State = context.Node.IsPaused ? "paused" : "running",
+            HungRequest = status.Hung?.ToString(),
             UptimeSeconds = Math.Round(status.Uptime.TotalSeconds, 1),
             View = status.View.Number,
             Leader = status.Leader.ToString(),

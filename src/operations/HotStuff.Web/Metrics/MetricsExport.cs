@@ -25,7 +25,7 @@ internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime or NodeMetrics.TableOperations
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics?.RequestSeries ?? 0) }
             : instrument.Name is NodeMetrics.StorageUsed or NodeMetrics.HistoryUsed
-                or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit
+                or NodeMetrics.ResponsesUsed or NodeMetrics.ResponsesLimit or NodeMetrics.HungHeight or NodeMetrics.BannedReads
                 ? new MetricStreamConfiguration { CardinalityLimit = MaxMembers }
             : new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))

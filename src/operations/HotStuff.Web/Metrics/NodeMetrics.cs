@@ -22,6 +22,8 @@ internal sealed class NodeMetrics : IDisposable
     public const string HistoryUsed = "hotstuff.history_used";
     public const string ResponsesUsed = "hotstuff.responses_used";
     public const string ResponsesLimit = "hotstuff.responses_limit";
+    public const string HungHeight = "hotstuff.hung_height";
+    public const string BannedReads = "hotstuff.banned_reads";
 
     private readonly Meter _meter = new(NodeInstruments.MeterName);
     private readonly NodeObserver _observer;
@@ -40,6 +42,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveHoldings();
         ObserveRefusals(node);
         ObserveRequests(node.Counters);
+        ObserveHangs(node.Counters);
         ObserveExpiriesAndDisk(node);
         ObserveBackupAndArchive(node);
         ObserveQuotas(node);
@@ -213,6 +216,25 @@ internal sealed class NodeMetrics : IDisposable
             where T : struct => counters.Requests is { } requests
             ? requests.Labels.Names.SelectMany((name, index) => read(requests, index, new("name", name)))
             : [];
+    }
+
+    private void ObserveHangs(NodeCounters counters)
+    {
+        // The block is the value, because a label for it would add a series with each hang.
+        _meter.CreateObservableGauge(
+            HungHeight,
+            () => _report?.Status.Hung is { } hung ? [Of(hung.Height.Number, hung)] : Array.Empty<Measurement<long>>(),
+            unit: null,
+            "The block of the request from which the state machine does not return; absent if there is none");
+        _meter.CreateObservableGauge(
+            BannedReads,
+            () => (counters.Bans?.Banned ?? []).CountBy(read => read.Request with { Height = default })
+                .Select(one => Of(one.Value, one.Key)),
+            "{read}",
+            "Reads that the replica rejects, because they have hung or crashed it; absent if there are none");
+
+        Measurement<long> Of(long value, StateMachine.NamedRequest request) =>
+            new(value, _replica, new("kind", Names.Of(request.Kind)), new("name", request.Name), new("member", request.Member));
     }
 
     private void ObserveExpiriesAndDisk(IOperatedNode node)

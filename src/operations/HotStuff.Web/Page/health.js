@@ -67,7 +67,7 @@ function explain({ id, health }, { quorum }) {
     healthy: `${working === 1 ? 'The only replica is' : `All ${working} replicas are`} working. ${margin}`,
     degraded: margin,
     noQuorum: `A commit needs ${many(quorum, 'working replica')}, and ${nameOf(id)} sees ${working}.`,
-    stalled: 'Commands have been waiting for a long time, and none was committed.',
+    stalled: health.problem ? `${nameOf(id)} executes no commands.` : 'Commands have been waiting for a long time, and none was committed.',
   };
   return [summary[health.verdict], ...faults].join(' ');
 }

@@ -39,6 +39,8 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public required Func<IReplicaStore, KnownEpochs, ArchivedStore?> Archive { get; init; }
 
+    public override bool WatchesExecutor => false;
+
     public override NextEpoch? LoadNextEpoch(NodeSettings settings) => Joins;
 
     public override IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => store;

@@ -1,0 +1,46 @@
+using Akka.Event;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster;
+
+/// <summary>A host's wish to exit when a read has run for this long. Nothing else can interrupt the state machine.</summary>
+internal sealed record ReadTimeout(TimeSpan After, Action Exit);
+
+/// <summary>Logs a request that hangs, and applies the <see cref="ReadTimeout"/>.</summary>
+internal sealed class HangWatch(RunningRequest running, Func<OwnerNames> names, ReadTimeout? timeout, ILoggingAdapter log)
+{
+    private readonly HangDetector _detector = new(running, timeout?.After);
+    private bool _hasAnnouncedExit;
+
+    /// <summary>Null unless a request hung at the last poll.</summary>
+    public NamedRequest? Hung { get; private set; }
+
+    public TimeSpan Duration => _detector.Duration;
+
+    /// <summary>Call it once per <see cref="HangDetector.Interval"/>.</summary>
+    public void Poll()
+    {
+        var before = Duration;
+        if (!_detector.Poll() || running.Read(names()) is not { IsHung: true } mark)
+        {
+            if (Hung is not null)
+                log.Warning("{0} has returned after {1:0} s", Hung, before.TotalSeconds);
+            (Hung, _hasAnnouncedExit) = (null, false);
+            return;
+        }
+
+        if (Hung is null)
+            log.Warning("{0} has been running for {1:0} s: see {2}", mark, Duration.TotalSeconds, NamedRequest.Manual);
+        Hung = mark.Request;
+        // A command would hang again after the restart.
+        if (!Hung.IsRead || !_detector.HasTimedOut)
+            return;
+        // The time until the next poll lets the line reach the log.
+        if (_hasAnnouncedExit)
+            timeout!.Exit();
+        else
+            log.Error("exiting, because {0} has been running for {1:0} s; the next start rejects it", Hung, Duration.TotalSeconds);
+        _hasAnnouncedExit = true;
+    }
+}
