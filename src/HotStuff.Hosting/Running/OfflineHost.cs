@@ -1,6 +1,7 @@
 using HotStuff.Cluster;
 using HotStuff.Offline;
 using HotStuff.StateMachine;
+using HotStuff.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -30,8 +31,14 @@ internal static class OfflineHost
         using var orphaned = new CancellationTokenSource();
         if (hasChannel)
             ParentPipe.Watch(orphaned);
+        using var marks = Environment.GetEnvironmentVariable(ProgramChannel.RunningVariable) is { } file
+            ? MappedFile.TryOpen(file, RunningRequest.Bytes)
+            : null;
         var progress = hasChannel
             ? new WorkProgress(line => ProgramChannel.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
+            {
+                Running = marks is null ? null : new RunningRequest(marks.Memory),
+            }
             : WorkProgress.None;
         try
         {

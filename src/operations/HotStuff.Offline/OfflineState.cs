@@ -20,7 +20,7 @@ internal sealed class OfflineState : IDisposable
 
     /// <summary>Opens a data directory. The state is initial until <see cref="RestoreOldest"/>.</summary>
     /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
-    public OfflineState(Genesis genesis, string directory, IStateMachine machine)
+    public OfflineState(Genesis genesis, string directory, IStateMachine machine, WorkProgress? progress = null)
     {
         if (!HasStore(directory))
             throw new StoreException($"{directory} is not a replica's data directory") { IsWrongDirectory = true };
@@ -28,7 +28,8 @@ internal sealed class OfflineState : IDisposable
         (_directory, _chain) = (directory, genesis.ChainId);
         Store = ReplicaStores.Open(directory, Durability.Os, genesis.ChainId, genesis.Limits);
         Epochs = new KnownEpochs(genesis, Store.Handovers);
-        State = CreateState(genesis, Epochs, machine);
+        Progress = progress ?? WorkProgress.None;
+        State = CreateState(genesis, Epochs, machine, progress);
     }
 
     public IReplicaStore Store { get; }
@@ -37,17 +38,19 @@ internal sealed class OfflineState : IDisposable
 
     public ReplicatedState State { get; }
 
-    public WorkProgress Progress { get; init; } = WorkProgress.None;
+    public WorkProgress Progress { get; }
 
     /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
 
-    public static ReplicatedState CreateState(Genesis genesis, KnownEpochs epochs, IStateMachine machine) =>
+    /// <summary>The state skips ordered reads, because most work needs only their effect on the state.</summary>
+    public static ReplicatedState CreateState(Genesis genesis, KnownEpochs epochs, IStateMachine machine, WorkProgress? progress = null) =>
         new(machine, genesis.Limits, genesis.ChainId, new ClientKeys().Verify)
         {
             VersionIn = epoch => epochs.Chain.Find(epoch)?.StateMachineVersion ?? 1,
             LimitsIn = epochs.LimitsIn,
             Inspector = { Names = () => epochs.Names },
+            Guard = { Running = progress?.Running ?? RunningRequest.InMemory(), SkipsReadsOf = _ => true },
         };
 
     public static void RequireMachine(EpochConfiguration epoch, IStateMachine machine)
@@ -76,7 +79,7 @@ internal sealed class OfflineState : IDisposable
         {
             var data = scratch.PathOf("data");
             new Restoration(backup) { Progress = progress }.Into(data, genesis);
-            offline = new OfflineState(genesis, data, machine) { Progress = progress };
+            offline = new OfflineState(genesis, data, machine, progress);
             if (!onlyCommitted && backup.Head != backup.Committed)
                 offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);
             offline.RestoreOldest();

@@ -8,6 +8,9 @@ internal static class ProgramChannel
     /// <summary>Set by a command that reads the marks and holds a <see cref="ParentPipe"/>. Version 0.3.0 does neither.</summary>
     public const string Variable = "HOTSTUFF_PROGRAM_CHANNEL";
 
+    /// <summary>Names the file in which the program marks its <see cref="StateMachine.RunningRequest"/> for the command.</summary>
+    public const string RunningVariable = "HOTSTUFF_RUNNING_FILE";
+
     public const string Progress = "hotstuff-progress: ";
     public const string Failure = "hotstuff-failure: ";
 

@@ -15,6 +15,9 @@ internal sealed class WorkProgress(Action<string> show, TimeProvider? time, Canc
 
     public static WorkProgress None { get; } = new(_ => { }, time: null, CancellationToken.None);
 
+    /// <summary>Where the state machine's requests are marked; null if nobody watches them.</summary>
+    public StateMachine.RunningRequest? Running { get; init; }
+
     public bool IsInterrupted => cancellation.IsCancellationRequested;
 
     public static string Size(long bytes) => bytes < 1024 * 1024

@@ -73,6 +73,16 @@ public sealed class ExportTests
         Assert.Equal(3, chain.State.CommandsExecuted);
     }
 
+    [Fact]
+    public void A_skipped_read_still_has_a_line()
+    {
+        var chain = new ClubChain(new Club(), format: 4) { State = { Guard = { SkipsReadsOf = _ => true } } };
+
+        var line = Assert.Single(Export(chain, () => chain.Run(Envelope.Tick, ClubChain.QueryOf(new Ask())))[1..]);
+
+        Assert.Equal("Ask skipped", $"{line["name"]} {line["outcome"]}");
+    }
+
     private static List<JsonNode> Export(ClubChain chain, Action blocks)
     {
         using var file = new MemoryStream();

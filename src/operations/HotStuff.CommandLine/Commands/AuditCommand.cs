@@ -22,6 +22,7 @@ internal sealed class AuditCommand : FileCommand
         "--export", "Writes each command with time, caller and result to a new file, as JSON Lines; - for standard output");
 
     private readonly Option<bool> _clientsOnly = NewOption.Flag("--clients-only", "Leaves timers and starts of versions out of --export");
+    private readonly Option<bool> _skipReads = NewOption.Flag("--skip-reads", "Lists ordered reads in --export without running them");
 
     private readonly Option<string?> _backup = NewOption.FileOrPipe(
         "--backup", "Begins at this backup instead of at genesis; - for standard input");
@@ -32,7 +33,7 @@ internal sealed class AuditCommand : FileCommand
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
-        Add(_genesis, _program, _keyValue, _machine, _export, _clientsOnly, _backup, _minHeight);
+        Add(_genesis, _program, _keyValue, _machine, _export, _clientsOnly, _skipReads, _backup, _minHeight);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -65,6 +66,7 @@ internal sealed class AuditCommand : FileCommand
         {
             ExportFile = filter?.FullFile ?? export,
             BackupFile = arguments.GetValue(_backup) is { } backup ? Path.GetFullPath(await files.BackupAsync(backup)) : null,
+            SkipsReads = arguments.GetValue(_skipReads),
             MinHeight = arguments.GetValue(_minHeight) ?? 0,
             Progress = files.Progress,
         };

@@ -14,6 +14,9 @@ internal sealed class RehearseCommand : FileCommand
     private readonly Argument<string> _new = new("NEW") { Description = "The binary to install; repeat OLD to test its determinism" };
     private readonly Option<string> _data = NewOption.Text("--data", "A copy of a stopped replica's data directory", "data", "DIR");
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "The genesis file of the chain", "genesis.json", "FILE");
+    private readonly Option<bool> _skipReads = NewOption.Flag("--skip-reads", "Does not run and compare ordered reads");
+    private readonly Option<double?> _timeout = NewOption.OptionalSeconds(
+        "--request-timeout", "Fails at a request that runs this long; by default it is only named", 1, 86_400);
 
     public RehearseCommand()
         : base(
@@ -23,21 +26,23 @@ internal sealed class RehearseCommand : FileCommand
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
-        Add(_data, _genesis);
+        Add(_data, _genesis, _skipReads, _timeout);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff rehearse old/Shop.dll new/Shop.dll --data copy --genesis genesis.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        ServiceProgram[] programs = [new(arguments.GetRequiredValue(_old)), new(arguments.GetRequiredValue(_new))];
+        TimeSpan? timeout = arguments.GetValue(_timeout) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
+        var programs = Array.ConvertAll([_old, _new], path => new ServiceProgram(arguments.GetRequiredValue(path)) { Timeout = timeout });
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         var data = Path.GetFullPath(arguments.GetRequiredValue(_data));
         if (!OfflineState.HasStore(data))
             throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory, which this user can read");
 
         using var folder = ScratchDirectory.Create();
-        var plans = Array.ConvertAll(["old", "new"], name => new RehearsalPlan(genesis, data, folder.PathOf(name)));
+        var plans = Array.ConvertAll(
+            ["old", "new"], name => new RehearsalPlan(genesis, data, folder.PathOf(name)) { SkipsReads = arguments.GetValue(_skipReads) });
         plans[1] = plans[1] with { BeginsVersions = true };
         foreach (var (program, plan) in programs.Zip(plans))
             await RunAsync(program, plan, folder.Path, cancellationToken);
@@ -55,7 +60,13 @@ internal sealed class RehearseCommand : FileCommand
     {
         var planFile = Path.Combine(folder, "plan.json");
         plan.Save(planFile);
-        var (exitCode, lines) = await program.RunAsync(RehearsalPlan.Variable, planFile, plan.GenesisFile, cancellation);
+        var (exitCode, lines, unfinished) = await program.RunAsync(RehearsalPlan.Variable, planFile, plan.GenesisFile, cancellation);
+        if (unfinished is var (mark, problem))
+        {
+            await File.AppendAllLinesAsync(plan.TranscriptFile, [Transcript.FailureAt(mark, problem)], cancellation);
+            return;
+        }
+
         if (exitCode == 0 && File.Exists(plan.TranscriptFile))
             return;
         var name = program.FullPath;

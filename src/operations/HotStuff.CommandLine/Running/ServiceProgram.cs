@@ -17,6 +17,9 @@ internal sealed class ServiceProgram
 
     public string FullPath { get; }
 
+    /// <summary>How long one request of a plan may run; null for no limit.</summary>
+    public TimeSpan? Timeout { get; init; }
+
     /// <summary>Has the program carry out a plan, whose paths must be absolute. Returns the plan's report.</summary>
     /// <exception cref="ProblemException">The program failed.</exception>
     public async Task<string> RunAsync(OfflinePlan plan, CancellationToken cancellation)
@@ -24,7 +27,9 @@ internal sealed class ServiceProgram
         using var folder = ScratchDirectory.Create();
         var planFile = folder.PathOf("plan.json");
         plan.Save(planFile);
-        var (exitCode, lines) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
+        var (exitCode, lines, unfinished) = await RunAsync(OfflinePlan.Variable, planFile, plan.GenesisFile, cancellation);
+        if (unfinished is var (mark, problem))
+            throw new ProblemException($"the program fails in {mark}: {problem}");
         if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
             return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
         throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsFromOlderVersion)
@@ -39,7 +44,7 @@ internal sealed class ServiceProgram
     }
 
     /// <summary>Runs the program in the folder of the plan. Returns the lines of its standard error, then those of its output.</summary>
-    public async Task<(int ExitCode, string[] Lines)> RunAsync(
+    public async Task<(int ExitCode, string[] Lines, UnfinishedRequest? Unfinished)> RunAsync(
         string variable, string planFile, string genesisFile, CancellationToken cancellation)
     {
         var start = StartInfo(Path.GetDirectoryName(planFile)!);
@@ -50,13 +55,17 @@ internal sealed class ServiceProgram
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         start.Environment[ProgramChannel.Variable] = "1";
+        using var watch = new ProgramWatch(start);
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
         var (output, errors) = (ReadAsync(process.StandardOutput, cancellation), ReadAsync(process.StandardError, cancellation));
         // Its files can be removed only after it has exited.
-        await process.WaitForExitAsync(CancellationToken.None);
+        var unfinished = await watch.WaitAsync(process, Timeout);
         cancellation.ThrowIfCancellationRequested();
-        return (process.ExitCode, [.. await errors, .. await output]);
+        string[] lines = [.. await errors, .. await output];
+        if (unfinished is not null && Array.Exists(lines, line => line.StartsWith("Stack overflow", StringComparison.Ordinal)))
+            unfinished = unfinished with { Problem = $"the stack overflowed, and {unfinished.Problem}" };
+        return (process.ExitCode, lines, unfinished);
     }
 
     /// <summary>Shows the progress, and returns the first other lines. The reason for a failure comes before them.</summary>

@@ -20,6 +20,9 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
 
     public string? ExportFile { get; init; }
 
+    /// <summary>Whether the export goes without the results of ordered reads.</summary>
+    public bool SkipsReads { get; init; }
+
     /// <summary>Entries beyond this size move to the temporary directory.</summary>
     internal long MaxMemoryBytes { get; init; } = 256 * 1024 * 1024;
 
@@ -42,9 +45,10 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
             ? null
             : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, Progress, onlyCommitted: true);
         var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
-        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine);
+        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine, Progress);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
         state.Observer = export;
+        state.Guard.SkipsReadsOf = _ => export is null || SkipsReads;
         using var entries = state.Stored is { } stored ? new ScratchEntries(stored.Store, MaxMemoryBytes) : null;
         var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, entries));
         file?.Complete();

@@ -28,6 +28,13 @@ internal sealed class CommandExport : IExecutionObserver, IDisposable
     public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
         WriteRun(OfClient, context, command, result);
 
+    public void Skipped(in CommandContext context, ReadOnlySpan<byte> read)
+    {
+        BeginLine(OfClient, context, read);
+        WriteOutcome(new("skipped", Code: null, Detail: null), change: null);
+        EndLine();
+    }
+
     public void Denied(in CommandContext context, ReadOnlySpan<byte> command, string reason) => ChangedRights(context, command, reason);
 
     public void ChangedRights(in CommandContext context, ReadOnlySpan<byte> command, string? denial)

@@ -20,6 +20,9 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     /// <summary>Whether the versions that are not in force yet begin after the replay.</summary>
     public bool BeginsVersions { get; init; }
 
+    /// <summary>Whether ordered reads are left out, unless their results are replicated state.</summary>
+    public bool SkipsReads { get; init; }
+
     public static RehearsalPlan Load(string path) => JsonSerializer.Deserialize<RehearsalPlan>(File.ReadAllBytes(path))!;
 
     public void Save(string path) => File.WriteAllBytes(path, JsonSerializer.SerializeToUtf8Bytes(this));
@@ -28,12 +31,11 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
     public void Run(IStateMachine machine, WorkProgress? progress = null)
     {
-        using var lines = new StreamWriter(TranscriptFile);
+        // The commands before a crash or a hang are compared too.
+        using var lines = new StreamWriter(TranscriptFile) { AutoFlush = progress?.Running is not null };
         var transcript = new Transcript(lines, machine);
-        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine)
-        {
-            Progress = progress ?? WorkProgress.None,
-        };
+        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine, progress);
+        offline.State.Guard.SkipsReadsOf = _ => SkipsReads;
         try
         {
             offline.RestoreOldest();

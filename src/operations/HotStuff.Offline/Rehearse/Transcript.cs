@@ -41,6 +41,10 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
         }
     }
 
+    /// <summary>The last line for a program that could not write it, because it did not return from a request.</summary>
+    public static string FailureAt(RequestMark mark, string problem) =>
+        $"{Failure}\t{mark.Request}\t{(mark.Arguments.Length > 0 ? mark.Arguments : "without arguments")}\t{problem}";
+
     private static (bool IsSame, string Verdict) CompareReplays(IEnumerable<string> oldLines, IEnumerable<string> newLines)
     {
         var (commands, strange, start) = (0L, 0L, "");
