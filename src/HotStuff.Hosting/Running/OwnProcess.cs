@@ -15,6 +15,9 @@ internal static partial class OwnProcess
     /// <summary>The same after a failure. A provisioned service restarts after this exit code, but not after a kill.</summary>
     public static void Abort() => End(1);
 
+    /// <summary>The same after a failure that a restart cures. On Unix the exit code is EX_TEMPFAIL.</summary>
+    public static void ExitForRestart() => End(75);
+
     private static void End(int code)
     {
         if (OperatingSystem.IsWindows())

@@ -40,7 +40,8 @@ internal sealed class ReplicaConfiguration(
         var file = FromContentRoot(code.ConfigFile ?? (configured[true].LastOrDefault().Value is { Length: > 0 } path ? path : null));
         try
         {
-            return WithFullPaths(NodeSettings.From(NodeConfiguration.Load(file, variables, given, Defaults())));
+            var settings = NodeSettings.From(NodeConfiguration.Load(file, variables, given, Defaults()));
+            return WithFullPaths(settings) with { ReadTimeout = HostSection.Read(configuration) };
         }
         catch (SettingsException problem)
         {

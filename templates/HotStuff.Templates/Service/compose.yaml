@@ -12,6 +12,18 @@ x-build: &build
 
 x-replica: &replica
   build: *build
+  # Restarts the program after a read that hangs (75) or overflows the stack (134). A restart policy would also undo "hotstuff kill".
+  entrypoint:
+    - /bin/sh
+    - -c
+    - |
+      trap 'kill $$!; wait $$!; exit $$?' TERM INT
+      while :; do
+        /app/Auctions & wait $$!
+        code=$$?
+        [ $$code = 75 ] || [ $$code = 134 ] || exit $$code
+        sleep 2
+      done
   depends_on:
     keys:
       condition: service_completed_successfully
@@ -26,6 +38,7 @@ x-replica: &replica
     HOTSTUFF__COMMANDS__TOKEN_FILE: /keys/commands.token
     HotStuffClient__ClientKeyFile: /keys/client.key
     HotStuffClient__GrantFile: /keys/client.grant
+    HotStuffHost__ExitAfterHungRead: 20 s
 
 services:
   # Founds the chain once, with each owner's keys in its own volume, and exits. Keep --state-machine-version at your LatestVersion.

@@ -7,7 +7,7 @@ namespace HotStuff.Laboratory;
 
 /// <summary>
 /// <c>hotstuff supervise</c>: the hidden command that keeps an owner's program apart from the terminal of <c>up</c>, and writes its output
-/// to a log. Each of the two processes exits when the other does.
+/// to a log. Each of the two processes exits when the other does, except that a program which a read has ended is restarted.
 /// </summary>
 internal sealed class SuperviseCommand : HostCommand
 {
@@ -35,6 +35,24 @@ internal sealed class SuperviseCommand : HostCommand
         var folder = new OwnerFolder(Path.GetDirectoryName(Path.GetFullPath(arguments.GetRequiredValue(_pidFile)))!);
         var program = new ServiceProgram(arguments.GetRequiredValue(_program));
         await using var log = new LogFile(folder.LogFile, Rotation);
+        var running = HangFiles.RunningFileIn(Path.Combine(folder.Node, "data"));
+        while (true)
+        {
+            var written = File.GetLastWriteTimeUtc(running);
+            var (exitCode, reason) = await RunOnceAsync(program, folder, log, cancellationToken);
+            if (cancellationToken.IsCancellationRequested)
+                return ExitCode.Ok;
+            // A program that fails to start leaves the mark of the one before it.
+            var isOfRead = File.GetLastWriteTimeUtc(running) != written
+                && HangFiles.ReadRunning(running)?.Read() is { Request.IsRead: true };
+            if (!isOfRead || exitCode == OwnProcess.KilledCode)
+                throw new ProblemException($"the program exited with code {exitCode}: {reason}");
+        }
+    }
+
+    private static async Task<(int ExitCode, string Reason)> RunOnceAsync(
+        ServiceProgram program, OwnerFolder folder, LogFile log, CancellationToken cancellationToken)
+    {
         var start = program.StartInfo(folder.Node);
         start.Environment[SupervisedHost.Variable] = "1";
         using var process = program.Start(start);
@@ -53,10 +71,7 @@ internal sealed class SuperviseCommand : HostCommand
         // A child of the program may keep the pipes open.
         await Task.WhenAny(output, Task.Delay(OutputBound, CancellationToken.None));
         File.Delete(folder.StartedFile);
-        var reason = string.Concat((cause ?? last ?? "no output").Trim().Take(MaxReasonLength));
-        return cancellationToken.IsCancellationRequested
-            ? ExitCode.Ok
-            : throw new ProblemException($"the program exited with code {process.ExitCode}: {reason}");
+        return (process.ExitCode, string.Concat((cause ?? last ?? "no output").Trim().Take(MaxReasonLength)));
 
         async Task CopyAsync(StreamReader reader)
         {

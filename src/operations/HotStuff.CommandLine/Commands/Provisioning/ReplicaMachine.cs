@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Hosting;
 
 namespace HotStuff.CommandLine;
 
@@ -135,6 +136,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
             ["Logging"] = new JsonObject { ["LogLevel"] = new JsonObject { ["Microsoft.AspNetCore"] = "Warning" } },
             ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
             ["HotStuffClient"] = client,
+            [HostSection.Name] = new JsonObject { [HostSection.ExitAfterHungRead] = "20 s" },
         };
         ConfigurationFile.Replace(Path.Combine(node, "appsettings.json"), GenesisFile.ToBytes(json));
     }
