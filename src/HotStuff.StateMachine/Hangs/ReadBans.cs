@@ -4,9 +4,10 @@ namespace HotStuff.StateMachine;
 /// <param name="Request">The latest occurrence.</param>
 /// <param name="Owner">The id of its member, or empty.</param>
 /// <param name="Fingerprint">Identifies it among the reads of that member.</param>
+/// <param name="Arguments">The start of its arguments, because a client can forge the fingerprint of another's read.</param>
 /// <param name="Chances">How many more processes may end during it. With none left, it is banned.</param>
 /// <param name="Until">When it is forgotten.</param>
-internal sealed record SuspectRead(NamedRequest Request, string Owner, uint Fingerprint, int Chances, DateTimeOffset Until)
+internal sealed record SuspectRead(NamedRequest Request, string Owner, uint Fingerprint, string Arguments, int Chances, DateTimeOffset Until)
 {
     public bool IsBanned => Chances <= 0;
 
@@ -50,18 +51,22 @@ internal sealed class ReadBans(IEnumerable<SuspectRead> stored, TimeProvider tim
         var until = time.GetUtcNow() + (chances > 0 ? rule.Lifetime : Lifetime);
         var others = Current.Where(read => read != earlier).ToLookup(read => read.Owner == mark.Owner);
         var own = others[true].OrderBy(read => (read.IsBanned, read.Until)).TakeLast(MaxPerMember - 1);
-        save(_reads = [.. others[false], .. own, new(mark.Request, mark.Owner, mark.Fingerprint, chances, until)]);
+        save(_reads = [.. others[false], .. own, new(mark.Request, mark.Owner, mark.Fingerprint, mark.Arguments, chances, until)]);
     }
 
-    public bool Rejects(CallKind kind, string owner, ReadOnlySpan<byte> name, uint fingerprint)
+    public bool Rejects(CallKind kind, string owner, RequestText text, uint fingerprint)
     {
         var ofName = 0;
         foreach (var read in _reads)
         {
             if (!read.IsBanned || read.Owner != owner || read.Request.Kind != kind || read.Until <= time.GetUtcNow())
                 continue;
-            // Without authorities, a ban of the name would hit all clients.
-            if (read.Fingerprint == fingerprint || (owner.Length > 0 && read.Request.HasName(name) && ++ofName == MaxPerName))
+            if (!read.Request.HasName(text.Name))
+                continue;
+            if (read.Fingerprint == fingerprint && read.Arguments == RequestMark.Show(text.Arguments))
+                return true;
+            // A ban of the name would hit all clients without authorities, and all requests without names.
+            if (owner.Length > 0 && !text.Name.IsEmpty && ++ofName == MaxPerName)
                 return true;
         }
 
@@ -73,7 +78,7 @@ internal sealed class ReadBans(IEnumerable<SuspectRead> stored, TimeProvider tim
     {
         foreach (var read in _reads)
         {
-            if (read.Is(owner, fingerprint) && read.Request.Kind != CallKind.ChangeFeed)
+            if (read.Is(owner, fingerprint) && !read.IsBanned && read.Request.Kind != CallKind.ChangeFeed)
                 save(_reads = [.. _reads.Except([read])]);
         }
     }

@@ -39,7 +39,7 @@ internal sealed class RequestGuard(MachineViews machine)
         if (machine.IsOfChangeFeed(request))
             kind = CallKind.ChangeFeed;
         var (owner, fingerprint) = (grant?.Owner ?? "", Checksum.Append(Checksum.Append((uint)kind, text.Name), text.Arguments));
-        _read = Bans?.Rejects(kind, owner, text.Name, fingerprint) == true ? null : (owner, fingerprint);
+        _read = Bans?.Rejects(kind, owner, text, fingerprint) == true ? null : (owner, fingerprint);
         return Running.Begin(kind, height, grant, text, fingerprint);
     }
 

@@ -132,7 +132,7 @@ internal sealed class RunningRequest(Memory<byte> memory)
 
         public readonly string Name => Encoding.UTF8.GetString(Start<byte>(_name, _nameLength));
 
-        public readonly string Arguments => _argumentsLength <= 0 ? "" : Explanations.Of(Start<byte>(_arguments, _argumentsLength));
+        public readonly string Arguments => RequestMark.Show(Start<byte>(_arguments, _argumentsLength));
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public void Write(CallKind kind, Height height, in RequestText text)
@@ -191,5 +191,7 @@ internal readonly ref struct RequestText(ReadOnlySpan<byte> name, ReadOnlySpan<b
 /// <param name="IsHung">Whether a <see cref="HangDetector"/> has reported it.</param>
 internal sealed record RequestMark(NamedRequest Request, string Owner, uint Fingerprint, string Arguments, bool IsHung)
 {
+    public static string Show(ReadOnlySpan<byte> arguments) => arguments.IsEmpty ? "" : Explanations.Of(arguments);
+
     public override string ToString() => Arguments.Length > 0 ? $"{Request} ({Arguments})" : $"{Request}";
 }

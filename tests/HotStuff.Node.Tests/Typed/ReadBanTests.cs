@@ -87,6 +87,28 @@ public sealed class ReadBanTests : IDisposable
         Assert.Equal([1, ReadBans.MaxPerMember], bans.Banned.CountBy(read => read.Owner).Select(member => member.Value));
     }
 
+    [Theory]
+    [InlineData("Get", "1", true)]
+    [InlineData("Get", "2", false)]
+    [InlineData("Other", "1", false)]
+    public void A_read_with_the_fingerprint_of_another_does_not_get_that_one_banned(string name, string arguments, bool isBanned)
+    {
+        var bans = new ReadBans([], _time, _ => { });
+
+        bans.Add(new(new(CallKind.Query, name, "", default), Owner: "", Fingerprint: 7, arguments, IsHung: true));
+
+        Assert.Equal(isBanned, bans.Rejects(CallKind.Query, owner: "", new("Get"u8, "1"u8), fingerprint: 7));
+    }
+
+    [Fact]
+    public void Bans_of_requests_without_names_do_not_spread_to_the_members_other_requests()
+    {
+        for (byte key = 0; key < 3; key++)
+            EndDuring(Alpha, [0xee, key], isHung: true);
+
+        Assert.Equal((false, true), (Runs(Alpha, [0xee, 0]), Runs(Alpha, [0xee, 9])));
+    }
+
     [Fact]
     public void Another_build_runs_a_banned_read_again()
     {

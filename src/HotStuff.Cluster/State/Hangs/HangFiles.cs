@@ -62,16 +62,16 @@ internal sealed class HangFiles(string directory, IStateMachine machine, ILoggin
         .. from line in File.ReadLines(_bansFile)
            let read = JsonSerializer.Deserialize<Line>(line, JsonSerializerOptions.Strict)
            where read?.Program == _program
-           select new SuspectRead(
-               new(read.Kind, read.Name, read.Member, new(read.Height)), read.Owner, read.Fingerprint, read.Chances, read.Until),
+           let request = new NamedRequest(read.Kind, read.Name, read.Member, new(read.Height))
+           select new SuspectRead(request, read.Owner, read.Fingerprint, read.Arguments, read.Chances, read.Until),
     ];
 
     private void SaveBans(IReadOnlyList<SuspectRead> reads)
     {
         var lines = new List<byte>();
-        foreach (var ((kind, name, member, height), owner, fingerprint, chances, until) in reads)
+        foreach (var ((kind, name, member, height), owner, fingerprint, arguments, chances, until) in reads)
         {
-            var line = new Line(kind, name, member, height.Number, owner, fingerprint, chances, until, _program);
+            var line = new Line(kind, name, member, height.Number, owner, fingerprint, arguments, chances, until, _program);
             lines.AddRange([.. JsonSerializer.SerializeToUtf8Bytes(line), (byte)'\n']);
         }
 
@@ -97,6 +97,7 @@ internal sealed class HangFiles(string directory, IStateMachine machine, ILoggin
         long Height,
         string Owner,
         uint Fingerprint,
+        string Arguments,
         int Chances,
         DateTimeOffset Until,
         Guid Program);
