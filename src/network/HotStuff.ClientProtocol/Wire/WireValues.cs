@@ -138,7 +138,7 @@ internal static class WireValues
         Remembering = status.IsRemembering,
         Stopping = status.IsStopping,
         Condition = (uint)status.Condition,
-        HungKind = (uint)(status.Hung?.Kind ?? 0),
+        HungKind = (uint)(status.Hung?.Kind ?? default),
         HungName = status.Hung?.Name ?? "",
         HungMember = status.Hung?.Member ?? "",
         HungHeight = (ulong)(status.Hung?.Height.Number ?? 0),
