@@ -25,9 +25,18 @@ internal sealed class HeldObjects
     public HeldObjects(TypedStateMachine machine, IEnumerable<ITable> tables)
     {
         _seen.UnionWith(tables);
-        VisitFields(machine, depth: 0);
+        _open.Enqueue((machine, Name: "", Depth: 0));
         while (_open.TryDequeue(out var next))
-            Visit(next.Value, next.Name, next.Depth);
+        {
+            try
+            {
+                Visit(next.Value, next.Name, next.Depth);
+            }
+            catch (Exception exception) when (exception is IOException or TypeLoadException or BadImageFormatException)
+            {
+                // A member that the service never uses may name an assembly that is not deployed.
+            }
+        }
     }
 
     public IEnumerable<string> Problems => _problems.Distinct().Take(MaxProblems);
