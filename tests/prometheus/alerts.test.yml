@@ -290,6 +290,7 @@ tests:
               summary: a does not return from the query Find of beta at block 22.
               manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
     promql_expr_test:
+      - { expr: 'ALERTS{alertname="HotStuffRequestHangs"}', eval_time: 2m, exp_samples: [] }
       - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
         eval_time: 3m
         exp_samples:

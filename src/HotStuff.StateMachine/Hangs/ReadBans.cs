@@ -7,7 +7,8 @@ namespace HotStuff.StateMachine;
 /// <param name="Arguments">The start of its arguments, because a client can forge the fingerprint of another's read.</param>
 /// <param name="Chances">How many more processes may end during it. With none left, it is banned.</param>
 /// <param name="Until">When it is forgotten.</param>
-internal sealed record SuspectRead(NamedRequest Request, string Owner, uint Fingerprint, string Arguments, int Chances, DateTimeOffset Until)
+internal sealed record SuspectRead(
+    NamedRequest Request, string Owner, uint Fingerprint, string Arguments, int Chances, DateTimeOffset Until)
 {
     public bool IsBanned => Chances <= 0;
 

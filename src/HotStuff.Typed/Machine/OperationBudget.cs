@@ -33,7 +33,7 @@ internal sealed class OperationBudget(IServiceRules rules, MachineState state)
             ThrowIfExceeded();
             return result;
         }
-        catch (Exception exception) when (_exceeded is not null && !RuleFailures.IsOfMachine(exception))
+        catch (Exception exception) when (_exceeded is not null && exception != _exceeded && !RuleFailures.IsOfMachine(exception))
         {
             ThrowIfExceeded();
             throw;

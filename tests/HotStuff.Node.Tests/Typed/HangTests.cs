@@ -6,6 +6,7 @@ using HotStuff.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace HotStuff.Typed.Tests;
 
@@ -118,6 +119,39 @@ public sealed class HangTests
         Assert.Equal(exits, hasExited);
     }
 
+    [Theory]
+    [InlineData(0, "the timer Ring at block 1")]
+    [InlineData(1, "")]
+    public void Many_short_timers_are_named_while_they_hold_up_one_block(int blocksPerTimer, string named)
+    {
+        var running = RunningRequest.InMemory();
+        var watch = new HangWatch(running, () => OwnerNames.None, timeout: null, NoLogger.Instance);
+
+        for (var timer = 0; timer < 12; timer++)
+        {
+            using var mark = running.BeginOwn(CallKind.Timer, new Height(1 + (timer * blocksPerTimer)), new("Ring"u8, []));
+            watch.Poll();
+        }
+
+        watch.Poll();
+        Assert.Equal(named, $"{watch.Hung}");
+        watch.Poll();
+        Assert.Null(watch.Hung);
+    }
+
+    [Fact]
+    public void The_log_has_only_the_innermost_calls_of_a_deep_recursion()
+    {
+        var log = new ExceptionLog();
+
+        new TypedFailures(log).Add("Ask", Record.Exception(() => Descend(2000)));
+
+        Assert.Matches("(?s)FormatException at a depth of .*: bottom.*Descend", log.Last);
+        Assert.InRange(log.Last.Count(letter => letter == '\n'), 100, 300);
+
+        static int Descend(int depth) => depth == 0 ? throw new FormatException("bottom") : 1 + Descend(depth - 1);
+    }
+
     [Fact]
     public void A_host_exits_only_if_a_valid_setting_says_so()
     {
@@ -199,6 +233,19 @@ public sealed class HangTests
             probe.Seen.Add($"{MachineViews.Of(this).Running.Read()}");
             return "";
         }
+    }
+
+    private sealed class ExceptionLog : ILogger
+    {
+        public string Last { get; private set; } = "";
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Last = $"{exception}";
     }
 
     private sealed class Bytes : IStateMachine

@@ -211,7 +211,7 @@ public sealed partial class MetricsTests
     {
         var (request, report) = (new NamedRequest(CallKind.Query, "Find", "beta", new Height(22)), server.Node.Report!);
         server.Node.Report = report with { Status = report.Status with { Hung = request } };
-        server.Node.Counters.Bans = new([new(request, "", 0, Chances: 0, DateTimeOffset.MaxValue)], TimeProvider.System, _ => { });
+        server.Node.Counters.Bans = new([new(request, "", 0, Arguments: "", Chances: 0, DateTimeOffset.MaxValue)], TimeProvider.System, _ => { });
     }
 
     private static void Fail() => throw new InvalidOperationException("counted by the runtime");

@@ -11,30 +11,38 @@ internal sealed record ReadTimeout(TimeSpan After, Action Exit);
 internal sealed class HangWatch(RunningRequest running, Func<OwnerNames> names, ReadTimeout? timeout, ILoggingAdapter log)
 {
     private readonly HangDetector _detector = new(running, timeout?.After);
+    private readonly SlowBlock _block = new(log);
+    private NamedRequest? _hung;
     private bool _hasAnnouncedExit;
 
-    /// <summary>Null unless a request hung at the last poll.</summary>
-    public NamedRequest? Hung { get; private set; }
+    /// <summary>Null unless a request or a block hung at the last poll.</summary>
+    public NamedRequest? Hung => _hung ?? _block.Sample;
 
-    public TimeSpan Duration => _detector.Duration;
+    public TimeSpan Duration => _hung is null ? _block.Duration : _detector.Duration;
 
     /// <summary>Call it once per <see cref="HangDetector.Interval"/>.</summary>
     public void Poll()
     {
+        PollRequest();
+        _block.Poll(_hung is null ? running.Read(names()) : null);
+    }
+
+    private void PollRequest()
+    {
         var before = Duration;
         if (!_detector.Poll() || running.Read(names()) is not { IsHung: true } mark)
         {
-            if (Hung is not null)
-                log.Warning("{0} has returned after {1:0} s", Hung, before.TotalSeconds);
-            (Hung, _hasAnnouncedExit) = (null, false);
+            if (_hung is not null)
+                log.Warning("{0} has returned after {1:0} s", _hung, before.TotalSeconds);
+            (_hung, _hasAnnouncedExit) = (null, false);
             return;
         }
 
-        if (Hung is null)
-            log.Warning("{0} has been running for {1:0} s: see {2}", mark, Duration.TotalSeconds, NamedRequest.Manual);
-        Hung = mark.Request;
+        if (_hung is null)
+            log.Warning("{0} has been running for {1:0} s: see {2}", mark, _detector.Duration.TotalSeconds, NamedRequest.Manual);
+        _hung = mark.Request;
         // A command would hang again after the restart.
-        if (!Hung.IsRead || !_detector.HasTimedOut)
+        if (!_hung.IsRead || !_detector.HasTimedOut)
             return;
         // The time until the next poll lets the line reach the log.
         if (_hasAnnouncedExit)
