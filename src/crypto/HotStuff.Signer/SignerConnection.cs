@@ -6,7 +6,7 @@ namespace HotStuff.Signer;
 /// The signer's side of a connection to a node. Two threads serve it: while one waits for the disk, the other reads requests. This avoids
 /// needless thread hand-offs.
 /// </summary>
-internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQueue queue, HsmMonitor hsm) : ISigningClient
+internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQueue queue, HsmMonitor hsm, Action ended) : ISigningClient
 {
     private readonly SignerFrameReader _reader = new(stream);
     private readonly SignerFrameWriter _writer = new(stream);
@@ -73,6 +73,8 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
                 if (Read() is not { } frame)
                 {
                     _hasEnded = true;
+                    // A node that sees the close and reconnects at once must not be taken for a second node.
+                    ended();
                     // Requests that are waiting for the disk no longer need a response.
                     stream.Dispose();
                     break;

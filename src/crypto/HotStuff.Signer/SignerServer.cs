@@ -144,7 +144,7 @@ internal sealed class SignerServer : IDisposable
 
     private void Serve(Caller caller, Stream secured)
     {
-        var node = new SignerConnection(secured, _keys, _queue, _hsm);
+        var node = new SignerConnection(secured, _keys, _queue, _hsm, () => Release(caller));
         if (!CanSign)
         {
             if (!_hsm.HasNextKeys)
@@ -172,9 +172,11 @@ internal sealed class SignerServer : IDisposable
         }
         finally
         {
-            Volatile.Write(ref _served, null);
+            Release(caller);
         }
     }
+
+    private void Release(Caller caller) => Interlocked.CompareExchange(ref _served, null, caller);
 
     private sealed record Caller(NetworkStream Stream)
     {
