@@ -166,6 +166,8 @@ internal sealed class ReplicaDriver
             case Effect.EnteredView entered:
                 if (entered.Reason == EntryReason.QuorumCertificate)
                     _certified = new StrongBox<View>(entered.View.Previous);
+                else if (entered.Reason == EntryReason.TimeoutCertificate)
+                    _context.Speed.OnViewFailed(_context.Now);
                 // Leaders pause between empty blocks while they wait for lanes, so these views say nothing about the network.
                 _context.Add(_lanes is { IsSpinning: true } ? entered : _views.Follow(entered, _context.Now));
                 break;

@@ -9,7 +9,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Assembler = "src/HotStuff.Consensus/Dissemination/ProposalAssembler.cs";
     private const string Router = "src/HotStuff.Consensus/Dissemination/BatchRouter.cs";
     private const string Marks = "src/HotStuff.Consensus/Dissemination/Watermarks.cs";
-    private const string OfQuorum = ".ElementAt(committee.Quorum - 1)";
+    private const string OfQuorum = ".ElementAt(context.Committee.Quorum - 1)";
     private const string Disseminator = "src/HotStuff.Consensus/Dissemination/Disseminator.cs";
 
     // Both ways to stop the chain need these two faults, too.

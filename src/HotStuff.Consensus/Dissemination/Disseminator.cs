@@ -112,9 +112,12 @@ internal sealed class Disseminator
                     _lanes.Remove(entry);
                 _mempool.Find(batch.Segment.Key)?.Disseminated ??= Now;
                 Watermarks.Renew();
+                if (batch.Segment.Encoded.Length >= ProvenSpeed.TimedBytes)
+                    Watermarks.Acknowledge(from);
                 break;
             case LaneWatermarks marks:
                 Watermarks.Receive(position, marks);
+                TimeOwnLane();
                 break;
             case CompactProposal proposal:
                 _assembler.Receive(from, proposal);
@@ -182,6 +185,17 @@ internal sealed class Disseminator
         {
             if (expired.Lane == _sender.Lane && _mempool.FindOwn(expired.Segment.Key) is { Delivery: Delivery.ByOrigin } renewed)
                 _sender.Enqueue(renewed);
+        }
+    }
+
+    private void TimeOwnLane()
+    {
+        var lane = _sender.Lane;
+        if (lane.Bytes >= ProvenSpeed.TimedBytes && lane.Entries.GetValueOrDefault(Watermarks.OfQuorum(lane)) is { } entry
+            && entry.Segment.Encoded.Length is var bytes and >= ProvenSpeed.TimedBytes)
+        {
+            // Faulty peers can acknowledge what they have not received.
+            _context.Speed.AddTimed((double)bytes * (_committee.Quorum - _committee.OneHonest), entry.Arrived, Now);
         }
     }
 }

@@ -41,27 +41,31 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         context.Send(_leader, marks);
     }
 
+    /// <summary>Sends the watermarks to a gateway, which learns the speed of its link from them.</summary>
+    public void Acknowledge(ReplicaId gateway)
+    {
+        if (context.Reads(gateway))
+            context.Send(gateway, Own());
+    }
+
     /// <summary>
     /// For each lane, the highest number that a quorum has received. It uses the watermarks of all peers, including those whose votes came
     /// too late for the QC, so f replicas that report low watermarks cannot stall a lane.
     /// </summary>
-    public long[] OfQuorum()
-    {
-        var committee = context.Committee;
-        var own = committee.PositionOf(context.Self);
-        var getsWhole = committee.Members.Select(member => context.LinkTo(member) == PeerLanes.Whole).ToArray();
-        return
-        [
-            .. lanes.All.Select(lane => Enumerable.Range(0, committee.Size)
-                .Select(at => at == own ? lane.Last : getsWhole[at] ? long.MaxValue : _ofPeers[at].ElementAtOrDefault(lane.Position))
-                .OrderDescending()
-                .ElementAt(committee.Quorum - 1)),
-        ];
-    }
+    public long[] OfQuorum() => [.. lanes.All.Select(OfQuorum)];
+
+    public long OfQuorum(Lane lane) => context.Committee.Members
+        .Select((member, at) => member == context.Self ? lane.Last
+            : context.LinkTo(member) == PeerLanes.Whole ? long.MaxValue
+            : _ofPeers[at].ElementAtOrDefault(lane.Position))
+        .OrderDescending()
+        .ElementAt(context.Committee.Quorum - 1);
+
+    private LaneWatermarks Own() => new([.. lanes.All.Select(lane => lane.Last)]);
 
     private LaneWatermarks? Current()
     {
         _sentAt = context.Now;
-        return lanes.IsEmpty || !context.Reads(_leader) ? null : new LaneWatermarks([.. lanes.All.Select(lane => lane.Last)]);
+        return lanes.IsEmpty || !context.Reads(_leader) ? null : Own();
     }
 }

@@ -80,6 +80,46 @@ public class NarrowLinkTests
     }
 
     [Theory]
+    [InlineData(new[] { 0, 1 }, 0, 1)]
+    [InlineData(new[] { 0 }, 0, 2)]
+    [InlineData(new[] { 0, 1 }, 2, 2)]
+    public void A_gateway_leaves_its_lane_only_if_a_quorum_acknowledges_a_large_batch_quickly(int[] peers, int ticks, int inLane)
+    {
+        _replica.Submit(Large(client: 1));
+        var marks = new LaneWatermarks([0, 0, _replica.SentTo<LaneBatch>(3)[0].Number, 0]);
+        _replica.Tick(ticks);
+
+        foreach (var peer in peers)
+            _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(peer), marks));
+        _replica.Submit(Large(client: 2));
+
+        Assert.Equal(inLane, _replica.SentTo<LaneBatch>(3).Count);
+    }
+
+    [Fact]
+    public void A_replica_acknowledges_only_the_large_batches_of_a_lane()
+    {
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(3), new LaneBatch(1, SignedCommands(client: 1, first: 1))));
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(3), new LaneBatch(2, Large(client: 2))));
+
+        Assert.Equal(2, Assert.Single(_replica.SentTo<LaneWatermarks>(3)).Numbers[3]);
+    }
+
+    [Fact]
+    public void After_a_failed_view_no_timed_speed_counts_for_a_while()
+    {
+        var speed = new ProvenSpeed();
+        speed.AddTimed(2_000_000, TimeSpan.Zero, Second);
+        speed.OnViewFailed(Second);
+
+        speed.AddTimed(2_000_000, Second, 2 * Second);
+        Assert.Equal(ProvenSpeed.Narrowest, speed.At(2 * Second));
+
+        speed.AddTimed(2_000_000, 40 * Second, 41 * Second);
+        Assert.Equal((2_000_000, ProvenSpeed.Narrowest), (speed.At(41 * Second), speed.At(60 * Second)));
+    }
+
+    [Theory]
     [InlineData(new[] { 0 }, 20)]
     [InlineData(new[] { 0, 1 }, 1)]
     public void A_lane_waits_for_the_links_to_a_quorum_but_not_for_one_peer(int[] blocked, int sent)
