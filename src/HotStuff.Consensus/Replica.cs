@@ -137,7 +137,7 @@ public sealed class Replica
         Epoch = Committee.Epoch,
         CommittedView = _tree.Root.View,
         IsRemembering = _recovery.IsRunning,
-        Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
+        Floor = _salvage.Views.RestoredAt ?? (_safety.IsBelowFloor ? _safety.Record.Floor : null),
         ClockDifference = _clock.Difference,
         HasAbandonedCommands = Options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _pool.Mempool.Oldest,

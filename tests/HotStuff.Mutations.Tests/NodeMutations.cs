@@ -45,16 +45,16 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["OneHistory"]) { FirstSeed = 980 },
         new(
             "one replica's end certificate of a restore is enough",
-            "src/HotStuff.Cluster/Members/Epochs/EndWitnesses.cs",
-            ">= committee.OneHonest ||",
-            ">= 1 ||",
+            "src/crypto/HotStuff.Crypto/History/ReplicaChoice.cs",
+            ">= committee.OneHonest",
+            ">= 1",
             ["member: drill"],
             ["NeverStops"]) { FirstSeed = 257 },
         new(
             "a replica follows a restore although it was not restored",
             "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "(!decision.IsExact",
-            "(decision.View > View.Genesis",
+            "decision.MayBeFollowed(Views.RestoredAt, safety.HighQc.View, tree.Root.View)",
+            "!(decision.View <= Views.RestoredAt)",
             ["member: withdrawn restore"],
             ["Recovers"]) { FirstSeed = 88 },
         new(

@@ -19,6 +19,8 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
 
     public string FilePath { get; } = Path.GetFullPath(Path.Combine(directory, $"chain-{genesis.ChainId}.epochs"));
 
+    private string LostPath => $"{FilePath}.lost";
+
     private string Folder => Path.GetDirectoryName(FilePath)!;
 
     /// <summary>Null if the genesis does not come from a file, or if the user has switched the memory off.</summary>
@@ -37,8 +39,11 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     public EpochChain Recall()
     {
         var listed = EpochChain.TrustedBy(genesis);
-        return listed.Merge(Read(), out _) ?? listed;
+        return listed.Merge(Read(FilePath), out _) ?? listed;
     }
+
+    /// <summary>The same with the forgotten epochs, until new ones replace them. A salvage must repeat their changes of keys.</summary>
+    public EpochChain RecallWithLost() => Recall() is var known && known.Merge(Read(LostPath), out _) is { } longer ? longer : known;
 
     /// <summary>Adds epochs, unless another history is remembered. Returns why the file cannot be written, or null.</summary>
     public string? Remember(EpochChain epochs) =>
@@ -52,13 +57,13 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     public void Forget(EpochChain lost, Epoch kept) => Update(known =>
         known.History.EndOf(kept) is { } end && end == lost.History.EndOf(kept) ? known.UpTo(kept) : known);
 
-    private ImmutableArray<Handover> Read()
+    private ImmutableArray<Handover> Read(string path)
     {
         try
         {
             // A pipe has no length, and would block its reader.
-            return new FileInfo(FilePath) is { Exists: true, LinkTarget: null, Length: > 0 } && IsTrusted(Folder) && IsTrusted(FilePath)
-                && JsonFields.Parse(FilePath, ConfigurationFile.Read(FilePath, Genesis.MaxBytesWithHandovers)) is var fields
+            return new FileInfo(path) is { Exists: true, LinkTarget: null, Length: > 0 } && IsTrusted(Folder) && IsTrusted(path)
+                && JsonFields.Parse(path, ConfigurationFile.Read(path, Genesis.MaxBytesWithHandovers)) is var fields
                 && fields.Has(HandoverList.Key)
                     ? HandoverList.Decode(fields)
                     : [];
@@ -80,7 +85,9 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
             PrivateFiles.CreateDirectory(Folder);
             if (!IsTrusted(Folder))
                 return $"other users can write to {Folder}";
-            Replace(() => GenesisFile.Encode(genesis.Trusting(change(Recall()).Since(Epoch.Genesis)).With(ReplicaMoves.None)));
+            if (change(known).Latest.Epoch < known.Latest.Epoch)
+                Replace(LostPath, RecallWithLost);
+            Replace(FilePath, () => change(Recall()));
             return null;
         }
         catch (Exception problem) when (FileErrors.Is(problem))
@@ -90,7 +97,7 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     }
 
     /// <summary>The unfinished file is also the lock, under which the content is computed. So no writer undoes another's epochs.</summary>
-    private void Replace(Func<byte[]> content)
+    private void Replace(string path, Func<EpochChain> epochs)
     {
         var begun = $"{FilePath}.new";
         if (new FileInfo(begun) is { Exists: true } left
@@ -107,11 +114,11 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
                 // A service must be able to read what root's commands have learned in its folder.
                 if (!OperatingSystem.IsWindows())
                     File.SetUnixFileMode(file.SafeFileHandle, ReadableByAll);
-                file.Write(content());
+                file.Write(GenesisFile.Encode(genesis.Trusting(epochs().Since(Epoch.Genesis)).With(ReplicaMoves.None)));
                 DurableFile.Flush(file.SafeFileHandle);
             }
 
-            File.Move(begun, FilePath, overwrite: true);
+            File.Move(begun, path, overwrite: true);
         }
         catch
         {

@@ -52,6 +52,13 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             .Select(one => one.Replica).ToList() is var beyond && beyond.Count > Current.Committee.MaxFaulty
             ? $"{string.Join(", ", beyond)} have later blocks than the backup, so they would ignore it: "
                 + "restore them with --lost-chain first, with the same backup"
+            : WhyForOtherRestores;
+
+    private string? WhyForOtherRestores => next.Salvage is { } salvage
+        && SalvageChoice.ReportsOf(status).Select(one => one.Replica).Except(SalvageChoice.Followers(salvage, status)).ToList()
+            is var others && others.Count > Current.Committee.MaxFaulty
+            ? $"it was not drafted for the last restore of {string.Join(", ", others)}, so they would ignore it: "
+                + "draft it again when all replicas are restored with --lost-chain and running"
             : null;
 
     /// <summary>Why a new validator that runs may not have the state yet; null if all of them have it.</summary>

@@ -40,7 +40,21 @@ internal static class SalvageChoice
             : null;
 
     /// <summary>After a restore the decision is exact, so that no old disk can extend the history.</summary>
-    public static Salvage Decide(View view, QuorumCertificate from, bool isRestore) => new(view, from) { IsExact = isRestore };
+    /// <remarks>It names the restores that the replicas report, so that it cannot be used after a later one.</remarks>
+    public static Salvage Decide(View view, QuorumCertificate from, bool isRestore, IEnumerable<NodeStatus>? reports = null) =>
+        new(view, from) { IsExact = isRestore, Restores = new((reports ?? []).Where(IsRestored).Select(report => report.Floor!.Value)) };
+
+    /// <summary>The replicas that a decision is for, according to their reports.</summary>
+    public static IEnumerable<ReplicaId> Followers(Salvage decision, ChainStatus status) =>
+        ReportsOf(status).Where(report => decision.MayBeFollowed(IsRestored(report) ? report.Floor : null)).Select(one => one.Replica);
+
+    /// <summary>Warns an approver of what its own replicas have beyond the block of a salvage.</summary>
+    public static IEnumerable<string> LossesOf(Salvage decision, ChainStatus status, IEnumerable<ReplicaId> own) =>
+        from report in ReportsOf(status)
+        let view = report.HighestCertified?.View
+        where own.Contains(report.Replica) && report.Epoch == decision.From.Statement.Epoch
+            && view > decision.From.View && view < Salvage.FirstView && (decision.IsExact || IsRestored(report))
+        select $"warning: your replica {report.Replica} has later blocks, up to view {view.GetValueOrDefault().Number}, which will be lost";
 
     /// <summary>The time as a view, unless a wrong clock has taken f+1 replicas beyond it in a restore or an earlier salvage.</summary>
     public static View ViewFor(ChainStatus status, DateTimeOffset now) =>

@@ -10,7 +10,7 @@ namespace HotStuff.Client.Sessions;
 /// </summary>
 /// <remarks>
 /// Retired keys and restores can both certify a second history. So each replica proves its own chain, a client that is connecting compares
-/// them before it follows any, and <see cref="HistoryChoice"/> decides.
+/// them before it follows any, and <see cref="ClientChoice"/> decides.
 /// </remarks>
 internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, TimeProvider time)
 {
@@ -30,7 +30,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     private Epoch _highest;
     private long? _comparedSince;
 
-    /// <inheritdoc cref="HistoryChoice.Dispute"/>
+    /// <summary>Describes the two ends of an epoch that make the client hesitate, if any.</summary>
     public string? Dispute { get; private set; }
 
     /// <summary>Describes two conflicting histories; null if there is only one.</summary>
@@ -114,7 +114,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
 
     private EpochChain ProvenBy(ReplicaLink link) => _proofs.TryGetValue(link, out var proof) ? proof.Chain : _chain;
 
-    private bool OwesProof(ReplicaLink link) => link.ClaimedEpoch > ProvenBy(link).Latest.Epoch && link.ForkWith(_chain) is null;
+    private bool OwesProof(ReplicaLink link) => link.ClaimedEpoch > ProvenBy(link).Latest.Epoch && link.Claim.ForkWith(_chain) is null;
 
     // A connected client keeps its validators until it has verified their history, because the earlier ones may have retired.
     private void ReturnTo(EpochChain kept)
@@ -132,9 +132,8 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
         var validators = links.Next ?? links.Latest;
         var hasHeardAll = time.GetElapsedTime(_comparedSince ??= time.GetTimestamp()) >= MaxComparison
             || links.Kept.All(link => link.Tried.IsCompleted && !OwesProof(link));
-        var choice = new HistoryChoice(validators, [.. _proofs.Select(one => (one.Key, one.Value.Chain))], _isConnected, hasHeardAll);
-        var chosen = choice.Extend(_chain);
-        var hesitation = choice.Hesitation;
+        var proofs = _proofs.Select(one => new ProvenChain(one.Value.Chain, validators.PositionOf(one.Key) >= 0));
+        var (chosen, hesitation, dispute) = validators.Choice(_isConnected).Extend(_chain, proofs, hasHeardAll);
         if (chosen != _chain && _compares && hesitation != Hesitation.Conflict && !hasHeardAll && !HasQuorum(chosen, validators))
             hesitation = Hesitation.Comparing;
         if (chosen != _chain && (_isConnected || hesitation == Hesitation.None))
@@ -145,7 +144,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
             DropObsoleteProofs();
         }
 
-        (Dispute, _hesitation) = (choice.Dispute, hesitation);
+        (Dispute, _hesitation) = (dispute, hesitation);
     }
 
     private bool HasQuorum(EpochChain chosen, EpochLinks validators) =>

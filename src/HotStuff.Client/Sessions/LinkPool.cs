@@ -262,6 +262,9 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
     /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
     public Height Start => start;
 
+    /// <summary>What these validators say about their histories now.</summary>
+    public ClientChoice Choice(bool isConnected) => new(Committee, [.. all.Select(link => link.Claim)], isConnected);
+
     /// <summary>Whether a replica has reached this epoch's number in another history, so that none of its answers counts.</summary>
     public bool IsInOtherHistory(ReplicaLink link) => link.Welcome is { } welcome && link.ClaimedEpoch >= Epoch
         && WireValues.History(welcome.HistoryId) != configuration.Limits.HistoryId;

@@ -84,8 +84,10 @@ internal sealed class ReplicaLink(
 
     public Welcome? Welcome => _connection?.Welcome;
 
-    /// <summary>The epoch in which the replica waited for a salvage when it was last connected, if it did.</summary>
-    public Epoch? RestoredIn => _lastWelcome is { IsRestored: true } last ? WireValues.Epoch(last.Epoch) : null;
+    public HistoryClaim Claim => new(Target, IsUp, ClaimedEpoch, HistoryMarks.In(Welcome))
+    {
+        RestoredIn = _lastWelcome is { IsRestored: true } last ? WireValues.Epoch(last.Epoch) : null,
+    };
 
     /// <summary>The last attempt's rejection, or null.</summary>
     public Refused? Refusal { get; private set; }
@@ -121,9 +123,6 @@ internal sealed class ReplicaLink(
         mac.IsEmpty ? keys.Verify(Replica, statement, new Signature(signature.Memory)) : ReplyKeys.Verify(statement, mac);
 
     public bool IsTo(Validator other) => other.Replica == Replica && other.IdentityKey == _validator.IdentityKey;
-
-    /// <inheritdoc cref="HistoryMarks.FirstDifference"/>
-    public Epoch? ForkWith(EpochChain chain) => Welcome is { } welcome ? HistoryMarks.FirstDifference(chain, welcome) : null;
 
     public bool TryAskHandovers(Epoch since)
     {

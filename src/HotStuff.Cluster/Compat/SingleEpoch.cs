@@ -26,6 +26,8 @@ internal sealed class SingleEpoch(MessageVerifier verifier) : IReplicaEpochs
     {
     }
 
+    public string? DisputeWith(PeersSnapshot peers) => null;
+
     public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
     {
     }

@@ -39,6 +39,8 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         var status = report.Status;
         if (status.DivergedAt is { } diverged)
             return new($"it diverged from other replicas at block {diverged.Number}", Diverged);
+        if (protocol.Dispute is { } dispute)
+            return new($"{dispute}");
         var committee = node.Configuration.Committee;
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
         if (node is IEpochNode { IsRemoved: true })

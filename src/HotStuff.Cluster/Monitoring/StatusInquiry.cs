@@ -51,9 +51,9 @@ public sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool 
 
     internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
 
-    internal StatusInquiry About(Replica replica, PeersSnapshot peers) => this with
+    internal StatusInquiry About(Replica replica, PeersSnapshot peers, string? dispute = null) => this with
     {
-        Replica = replica.Status,
+        Replica = replica.Status with { Dispute = dispute },
         HighestCertified = replica.HighestCertified,
         Holdings = replica.Holdings,
         SlowMembers = replica.SlowMembers,

@@ -373,7 +373,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Warn = line => opened.System.Log.Error("{0}", line),
             Note = line => opened.System.Log.Warning("{0}", line),
-            Certified = () => _epochs.Certified,
+            Expected = _epochs.ExpectedCommittee,
             Owners = () => NodeOwners.Of(_system),
         };
     }

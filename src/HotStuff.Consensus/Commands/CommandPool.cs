@@ -143,7 +143,7 @@ internal sealed class CommandPool(
         // A replica that is not a validator takes no commands: it sees no commits, and would forward them forever.
         if (!FitsBlock(segment) || !setup.IsValidator)
             return false;
-        return EpochChange.IsChange(segment) ? Change.Take(segment, arrived.PassedOn, arrived.ForwardedBy) : AddToMempool(segment, arrived);
+        return EpochChange.IsChange(segment) ? Change.Take(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
     }
 
     // Rejects the batches of a peer that is no longer a validator, since it has no share of the mempool or of blocks.

@@ -3,9 +3,6 @@ namespace HotStuff.Consensus;
 /// <summary>The epoch change that waits for a block.</summary>
 internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, SalvageRules salvage)
 {
-    // The view of the last salvage decision that each validator has forwarded, and so follows.
-    private readonly Dictionary<ReplicaId, View> _followed = [];
-
     // Whether the change was submitted locally.
     private bool _isOwn;
     private SentCopies _copies = new();
@@ -18,7 +15,7 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
     /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
     /// salvage replaces the pending change, which may be stuck.
     /// </summary>
-    public bool Take(CommandSegment change, bool isForwarded, ReplicaId? sender)
+    public bool Take(CommandSegment change, bool isForwarded)
     {
         // The change may have been verified in another epoch.
         if (tree.IsEpochClosed || EpochChange.NextOf(change) != setup.Committee.Epoch.Next)
@@ -28,7 +25,7 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
             return false;
         if (Batch?.BodyDigest == change.BodyDigest && (isForwarded || _isOwn))
             return true;
-        if (decision is not null && !salvage.MayFollow(decision, CountFollowers(decision, sender) >= setup.Committee.OneHonest))
+        if (decision is not null && !salvage.MayFollow(decision))
             return false;
         (Batch, _isOwn, salvage.Views.Decision) = (change, !isForwarded, decision);
         _copies = new();
@@ -58,11 +55,4 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
     }
 
     public void Drop() => Batch = null;
-
-    private int CountFollowers(Salvage decision, ReplicaId? sender)
-    {
-        if (sender is { } peer && setup.Committee.Contains(peer))
-            _followed[peer] = decision.View;
-        return _followed.Values.Count(view => view == decision.View);
-    }
 }

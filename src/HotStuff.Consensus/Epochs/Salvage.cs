@@ -10,7 +10,8 @@ namespace HotStuff.Consensus;
 /// <param name="From">QC to resume from, unless enough replicas know a later one.</param>
 /// <remarks>
 /// Encoded before the configuration in the change: tag "hotstuff/salvage/1", view (8, big-endian), certificate
-/// (<see cref="CertificateCodec"/>). An exact decision has the tag "hotstuff/restore/1".
+/// (<see cref="CertificateCodec"/>). An exact decision has the tag "hotstuff/restore/1". If the decision names restores, its tag ends in 2,
+/// and their count (2) and ascending floors (8 each) follow the view.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Salvage(View View, QuorumCertificate From)
@@ -26,9 +27,11 @@ public sealed record Salvage(View View, QuorumCertificate From)
     /// <summary>Whether the old history ends exactly at <see cref="From"/>, whatever a replica still has. A restore needs that.</summary>
     internal bool IsExact { get; init; }
 
-    private static ReadOnlySpan<byte> ExactTag => "hotstuff/restore/1"u8;
+    internal RestoreList Restores { get; init; } = RestoreList.Empty;
 
-    private static ReadOnlySpan<byte> Tag => "hotstuff/salvage/1"u8;
+    private static ReadOnlySpan<byte> ExactTag => "hotstuff/restore/"u8;
+
+    private static ReadOnlySpan<byte> Tag => "hotstuff/salvage/"u8;
 
     /// <summary>A decision's view: microseconds since 1970.</summary>
     public static View ViewAt(DateTimeOffset time) =>
@@ -45,29 +48,40 @@ public sealed record Salvage(View View, QuorumCertificate From)
     {
         var encoded = new byte[Header];
         var writer = new CanonicalWriter(encoded);
-        writer.Tag(IsExact ? ExactTag : Tag);
+        writer.Tag((byte[])[.. IsExact ? ExactTag : Tag, (byte)(Restores.All.IsEmpty ? '1' : '2')]);
         writer.Int64(View.Number);
-        return [.. encoded, .. CertificateCodec.Encode(From)];
+        return [.. encoded, .. Restores.Encode(), .. CertificateCodec.Encode(From)];
     }
 
-    /// <summary>The id of the history that this decision begins. Its view is a time, so no earlier restore has had that id.</summary>
+    /// <summary>Whether the members have approved this decision for the restore that set this floor.</summary>
+    internal bool Names(View restoredAt) => Restores.All.Contains(restoredAt);
+
+    /// <summary>Whether a replica follows this approved decision. Approvals never expire, so they are not enough.</summary>
+    /// <param name="restoredAt">The floor with which its member has restored the replica, if it has. It cannot vote up to that.</param>
+    /// <param name="reached">The views of its highest QC and last commit. Beyond a restore's block, it could never vote for it.</param>
+    internal bool MayBeFollowed(View? restoredAt, params View[] reached) =>
+        (restoredAt is { } floor ? Names(floor) && View > floor : !IsExact)
+        && !(IsExact && Array.Exists(reached, view => view > From.View && view < FirstView));
+
+    /// <summary>The id of the history that this decision begins. A decision works once, so the id is new (proofs/Restores.dfy).</summary>
     internal Digest HistoryAfter(Digest previous) => Digest.Of([.. "hotstuff/history/1"u8, .. previous.ToArray(), .. Encode()]);
 
     /// <summary>Consumes an unverified decision from untrusted bytes; null if absent.</summary>
     public static Salvage? TryRead(ref ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
-        var tag = reader.Take(reader.Byte());
+        if (reader.Take(reader.Byte()) is not [.. var tag, ((byte)'1' or (byte)'2') and var version])
+            return null;
         var isExact = tag.SequenceEqual(ExactTag);
         if (!isExact && !tag.SequenceEqual(Tag))
             return null;
         var view = new View(reader.Int64());
-        if (reader.Failed)
+        if ((version == '1' ? RestoreList.Empty : RestoreList.TryRead(ref reader)) is not { } restores || reader.Failed)
             return null;
         var rest = encoded[reader.Position..];
         if (CertificateCodec.TryRead(ref rest) is not { } from)
             return null;
         encoded = rest;
-        return new Salvage(view, from) { IsExact = isExact };
+        return new Salvage(view, from) { IsExact = isExact, Restores = restores };
     }
 }

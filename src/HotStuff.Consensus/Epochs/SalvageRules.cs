@@ -32,17 +32,14 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
         Decision is { } salvage && highestLost != View.Genesis && highestLost < salvage.View.Previous
         && (current < salvage.View.Previous || _skippedTo == salvage.View);
 
-    /// <summary>
-    /// Whether to follow an approved decision. Approvals never expire, so a restore also needs this replica's owner to have restored it
-    /// before the decision, or f+1 validators that follow it. A replica beyond its block could never vote for it.
-    /// </summary>
-    public bool MayFollow(Salvage decision, bool isFollowedByPeers)
-    {
-        return !(decision.View <= Views.RestoredAt) && (!decision.IsExact
-            || ((Views.RestoredAt is not null || isFollowedByPeers) && !IsBeyond(safety.HighQc.View) && !IsBeyond(tree.Root.View)));
+    public bool MayFollow(Salvage decision) => decision.MayBeFollowed(Views.RestoredAt, safety.HighQc.View, tree.Root.View);
 
-        bool IsBeyond(View view) => view > decision.From.View && view < Salvage.FirstView;
-    }
+    /// <summary>
+    /// Whether a block closes the epoch with a change that is not for this replica's restore. A faulty leader can propose an old decision
+    /// in the views of a new one, and a faulty drafter can choose views for which it has old certificates.
+    /// </summary>
+    public bool IsForAnotherRestore(Block block) =>
+        Views.RestoredAt is { } floor && EpochChange.In(block) is { } change && EpochChange.SalvageOf(change)?.Names(floor) != true;
 
     /// <summary>Applies a new decision to the lock; false if there is none.</summary>
     public bool TryApply()

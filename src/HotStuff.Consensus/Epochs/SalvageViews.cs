@@ -8,26 +8,42 @@ internal sealed class SalvageViews
 {
     private readonly SafetyRules _safety;
 
+    // No lower view of a salvage is for this replica's restore.
+    private View? _lowest;
+
     public SalvageViews(SafetyRules safety)
     {
         _safety = safety;
-        // A restore sets the floor far from any view that the replica has reached. Votes that were lost in a salvage set it nearby.
-        var floor = safety.Record.Floor;
-        AwaitedDecision = floor >= Salvage.FirstView && !IsOfSalvage(Reached);
-        if (AwaitedDecision || (floor >= Salvage.FirstView && Reached > floor.Plus(Salvage.Views / 2)))
-            RestoredAt = floor;
+        _lowest = RestoredAt = RestoreIn(safety.Record);
+        AwaitedDecision = RestoredAt is not null && !IsOfSalvage(Reached);
     }
 
-    /// <summary>The time, as a view, at which its owner restored this replica in this epoch; null if it did not.</summary>
+    /// <summary>The floor with which its owner restored this replica in this epoch; null if it did not.</summary>
     public View? RestoredAt { get; }
 
     /// <summary>Whether this process started on restored data that had followed no decision yet.</summary>
     public bool AwaitedDecision { get; }
 
     /// <summary>The decision that the replica follows, if any.</summary>
-    public Salvage? Decision { get; set; }
+    public Salvage? Decision
+    {
+        get;
+        set
+        {
+            if (AwaitedDecision && field is null && value is not null)
+                _lowest = value.View.Previous;
+            field = value;
+        }
+    }
 
-    private View Reached => Max(Max(_safety.HighQc.View, _safety.Record.HighestComplaint), _safety.HighTc?.View);
+    private View Reached => ReachedBy(_safety.Record);
+
+    /// <inheritdoc cref="RestoredAt"/>
+    /// <remarks>A restore sets the floor far from any view that the replica has reached. Votes lost in a salvage set it nearby.</remarks>
+    public static View? RestoreIn(SafetyRecord record) =>
+        record.Floor >= Salvage.FirstView && (!IsOfSalvage(ReachedBy(record)) || ReachedBy(record) > record.Floor.Plus(Salvage.Views / 2))
+            ? record.Floor
+            : null;
 
     /// <summary>False for a message with a signature of another salvage. An honest sender also forwards its decision.</summary>
     public bool Admits(ReplicaEvent happened) => happened switch
@@ -47,13 +63,15 @@ internal sealed class SalvageViews
     // Replicas skip to the view before the one that a decision names.
     private static bool IsOfSalvage(View view) => view >= Salvage.FirstView.Previous;
 
+    private static View ReachedBy(SafetyRecord record) => Max(Max(record.HighQc.View, record.HighestComplaint), record.HighTc?.View);
+
     private static View Max(View one, View? other) => other > one ? other.Value : one;
 
     private bool Admits(params ReadOnlySpan<View?> views)
     {
         foreach (var named in views)
         {
-            if (named is { } view && IsOfSalvage(view) && (view < RestoredAt || view >= Max(Reached, Decision?.View).Plus(Salvage.Views)))
+            if (named is { } view && IsOfSalvage(view) && (view < _lowest || view >= Max(Reached, Decision?.View).Plus(Salvage.Views)))
                 return false;
         }
 

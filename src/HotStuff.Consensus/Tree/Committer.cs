@@ -16,6 +16,8 @@ internal sealed class Committer(
             pool.Change.Drop();
         if (tree.IsClosed(newest))
             newest = tree.Uncommitted(newest).First(block => EpochChange.In(block) is not null);
+        if (!ending.IsCertified && salvage.IsForAnotherRestore(newest))
+            return;
         var committed = tree.Commit(newest);
         foreach (var block in committed)
             pool.OnCommitted(block);

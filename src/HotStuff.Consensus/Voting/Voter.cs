@@ -46,6 +46,8 @@ internal sealed class Voter(
             return Refusal.ConflictsWithLock;
         if (!block.IsEmpty && !SalvageRules.Allows(block.View, block.Segments[0]))
             return Refusal.EpochClosed;
+        if (salvage.IsForAnotherRestore(block))
+            return Refusal.EpochClosed;
         if (safety.SignVote(block, tree, out vote) is { } refusal)
             return refusal;
         if (setup.Rules.CommitsInOneRound)

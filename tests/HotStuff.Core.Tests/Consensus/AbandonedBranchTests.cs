@@ -62,21 +62,16 @@ public sealed class AbandonedBranchTests
     }
 
     [Theory]
-    [InlineData(false, false, 1, false)]
-    [InlineData(false, false, 2, true)]
-    [InlineData(false, true, 3, false)]
-    [InlineData(true, false, 1, true)]
-    public void A_replica_follows_a_restore_only_if_its_owner_or_two_peers_say_so_and_it_has_no_later_block(
-        bool isRestored, bool isBeyond, int peers, bool follows)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_replica_follows_a_restore_only_if_its_member_has_restored_it_whatever_its_peers_say(bool isRestored)
     {
         var replica = isRestored ? RestoredAt(Salvage.FirstView) : _inputs.Started(0);
-        if (isBeyond)
-            CommittedAfter("proposals", replica);
 
-        for (var i = 0; i < 3; i++)
-            Offer(replica, new Salvage(Salvage.FirstView.Plus(10), _lost[0].Justify) { IsExact = true }, from: 1 + (i % peers));
+        for (var peer = 1; peer <= 3; peer++)
+            Offer(replica, Decision(10, restoredAt: 0), peer);
 
-        Assert.Equal(follows, replica.Status.View > Salvage.FirstView);
+        Assert.Equal(isRestored, replica.Status.View > Salvage.FirstView);
     }
 
     [Fact]
@@ -89,14 +84,17 @@ public sealed class AbandonedBranchTests
         Assert.Equal(new View(1), replica.Status.View);
     }
 
-    [Fact]
-    public void A_replica_that_is_restored_again_ignores_the_decision_and_the_blocks_of_the_earlier_restore()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(55)]
+    public void A_replica_that_is_restored_again_ignores_the_decision_and_the_blocks_of_the_earlier_restore_whatever_their_date(int date)
     {
-        var (replica, first) = (RestoredAt(Salvage.FirstView.Plus(50)), Salvage.FirstView.Number);
-        Offer(replica, new Salvage(Salvage.FirstView, _lost[0].Justify) { IsExact = true }, from: 1);
+        var (replica, first) = (RestoredAt(Salvage.FirstView.Plus(50)), Salvage.FirstView.Number + date);
+        for (var peer = 1; peer <= 3; peer++)
+            Offer(replica, Decision(date, restoredAt: 0), peer);
         Assert.Equal(new View(1), replica.Status.View);
 
-        Offer(replica, new Salvage(Salvage.FirstView.Plus(60), _lost[0].Justify) { IsExact = true }, from: 1);
+        Offer(replica, Decision(60, restoredAt: 50), from: 1);
         replica.Take(_inputs, _inputs.Propose(_inputs.Chain(_inputs.Genesis, first, first + 1)[^1]));
 
         Assert.Equal(View.Genesis, replica.Record.HighQc.View);
@@ -106,15 +104,50 @@ public sealed class AbandonedBranchTests
     public void A_restored_replica_takes_no_later_block_even_if_the_decision_would_allow_that()
     {
         var replica = RestoredAt(Salvage.FirstView);
-        Offer(replica, new Salvage(Salvage.FirstView.Plus(10), _lost[0].Justify), from: 1);
+        Offer(replica, Decision(10, restoredAt: 0) with { IsExact = false }, from: 1);
 
         CommittedAfter("proposals", replica);
 
         Assert.Equal(View.Genesis, replica.Record.HighQc.View);
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(50, true)]
+    public void In_the_views_of_its_salvage_a_restored_replica_votes_for_and_commits_only_a_change_that_names_its_restore(int named, bool isTaken)
+    {
+        var (replica, view) = (RestoredAt(Salvage.FirstView.Plus(50)), Salvage.FirstView.Plus(61));
+        Offer(replica, Decision(61, restoredAt: 50), from: 1);
+        var change = EpochChange.Create(new Epoch(1), new byte[1], salvage: Decision(61, named));
+        var closing = Formats.Default.CreateBlock(
+            _inputs.Committee.Chain, Epoch.Genesis, view, new Height(1), _inputs.Leaders.LeaderOf(view), _lost[0].Justify, [change]);
+
+        var effects = replica.Take(_inputs, _inputs.Propose(closing, _inputs.GiveUp(view.Number - 1)));
+        for (var (last, i) = (closing, 1); i <= 3; i++)
+            replica.Take(_inputs, _inputs.Propose(last = _inputs.Child(last, view.Number + i)));
+
+        Assert.Equal((isTaken, isTaken), (effects.Votes().Any(), replica.Status.Committed == closing.Height));
+    }
+
+    [Fact]
+    public void A_decision_with_restores_has_one_encoding()
+    {
+        var decision = Decision(9, restoredAt: 0) with { Restores = new([Salvage.FirstView.Plus(2), Salvage.FirstView.Plus(1)]) };
+        var bytes = decision.Encode();
+
+        Assert.Equal(decision, Read(bytes));
+        Assert.Null(Read([.. bytes[..29], .. bytes[37..45], .. bytes[29..37], .. bytes[45..]]));
+        Assert.Null(Read([.. bytes[..27], 0, 0, .. bytes[45..]]));
+        Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(Read(bytes[..length])));
+
+        static Salvage? Read(byte[] encoded) => new ReadOnlyMemory<byte>(encoded) is var rest ? Salvage.TryRead(ref rest) : null;
+    }
+
     private static void Offer(Replica replica, Salvage decision, int from) => replica.Happens(
         new ReplicaEvent.CommandsArrived([EpochChange.Create(new Epoch(1), new byte[1], salvage: decision)], PassedOn: true) { ForwardedBy = new(from) });
+
+    private Salvage Decision(int date, int restoredAt) =>
+        new(Salvage.FirstView.Plus(date), _lost[0].Justify) { IsExact = true, Restores = new([Salvage.FirstView.Plus(restoredAt)]) };
 
     private Replica RestoredAt(View time)
     {

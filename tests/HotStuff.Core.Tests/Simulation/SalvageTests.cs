@@ -305,7 +305,8 @@ public sealed class SalvageTests
 
             // The old replica would stop at the end certificate.
             cluster.Deliver = envelope => envelope.To.Index != old || envelope.Message is not (EndShare or EpochEnd);
-            var (committee, salvage) = (cluster.Latest.Committee, new Salvage(Salvage.FirstView.Plus(100), from) { IsExact = true });
+            var committee = cluster.Latest.Committee;
+            var salvage = new Salvage(Salvage.FirstView.Plus(100), from) { IsExact = true, Restores = new([Salvage.FirstView]) };
             cluster.Submit(restored[0].Id, ModelEpochs.Create(committee, [.. committee.Members], protocol, salvage));
 
             Assert.True(cluster.RunUntil(() => restored.TrueForAll(replica => replica.Replica.Epoch > Epoch.Genesis), 30 * Second));

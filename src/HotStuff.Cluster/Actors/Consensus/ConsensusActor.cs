@@ -136,7 +136,8 @@ public sealed partial class ConsensusActor : UntypedActor
                 OnPeersChanged(changed);
                 break;
             case StatusInquiry inquiry:
-                (_setup.ExecutorWatch ?? _setup.Executor).Tell(inquiry.About(_setup.Replica, _interpreter.Peers), Sender);
+                var dispute = _setup.Epochs.DisputeWith(_interpreter.Peers);
+                (_setup.ExecutorWatch ?? _setup.Executor).Tell(inquiry.About(_setup.Replica, _interpreter.Peers, dispute), Sender);
                 break;
             case OperatorRequest request:
                 OnOperator(request);
@@ -271,6 +272,12 @@ public sealed partial class ConsensusActor : UntypedActor
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
             _setup.Epochs.RemindOfRestores(peer, _interpreter.Peers);
+        }
+
+        if (changed.NextResend is not null)
+        {
+            foreach (var observer in changed.Peers.ConnectedObservers)
+                _setup.Epochs.RemindOfRestores(observer.Address.Replica, changed.Peers);
         }
 
         DrainFollowUps();

@@ -25,6 +25,9 @@ internal interface IReplicaEpochs
     /// <summary>Answers a replica in another epoch, or learns a later epoch from it.</summary>
     void OnOther(OtherEpoch other, PeersSnapshot peers);
 
+    /// <summary>What the operator must do if f+1 validators are in another history; otherwise null.</summary>
+    string? DisputeWith(PeersSnapshot peers);
+
     /// <summary>Handles an end of the current epoch, and asks for later ones. False if the replica must not follow it.</summary>
     /// <remarks>The message does not prove its sender, so only the owner of its connection is a <paramref name="witness"/>.</remarks>
     bool OnEnd(EpochEnd end, ReplicaId? witness, PeersSnapshot peers);

@@ -89,7 +89,7 @@ internal sealed class NodeEpochs
     public Epoch? Restored { get; }
 
     /// <summary>The epochs that the peers' client ports have proven, if this node had to ask there.</summary>
-    public EpochChain? Certified => _certified;
+    public Committee? ExpectedCommittee => _next?.Committee;
 
     public NodeAddresses Addresses { get; }
 

@@ -20,13 +20,14 @@ internal sealed class ReplicaEpochs(
     Action refreshPeers) : IReplicaEpochs
 {
     private static readonly TimeSpan WitnessPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(10);
 
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
     private readonly HashSet<ReplicaId> _disputing = [];
-    private readonly EndWitnesses _witnesses = new(self, RestoredStore.LostEpochOf(store.LoadRecord()));
-    private readonly Dictionary<ReplicaId, Epoch> _remindedOf = [];
+    private readonly PeerHistories _histories = new();
+    private readonly SafetyRecord? _firstRecord = store.LoadRecord();
     private Epoch _current = first.Configuration.Epoch;
-    private (Epoch Epoch, TimeSpan At)? _askedWitnesses;
+    private (Epoch Epoch, TimeSpan First, TimeSpan Last)? _askedWitnesses;
 
     public MessageVerifier Verifier { get; private set; } = first.Verifier;
 
@@ -36,12 +37,26 @@ internal sealed class ReplicaEpochs(
     /// <summary>Receives a line about a peer that is in a lost or rehearsed history.</summary>
     public Action<string> Note { get; init; } = _ => { };
 
-    /// <inheritdoc cref="NodeEpochs.Certified"/>
-    public Func<EpochChain?> Certified { get; init; } = () => null;
+    /// <inheritdoc cref="ReplicaChoice.Expected"/>
+    public Committee? Expected { get; init; }
 
     public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
 
     public Verified<EndCertificate>? KnownEnd => factory.Known.Chain.EndOf(_current);
+
+    private ReplicaChoice Choice => new(self, factory.Known.Chain)
+    {
+        RestoredAt = _firstRecord?.Epoch == factory.Known.Chain.Latest.Epoch ? SalvageViews.RestoreIn(_firstRecord) : null,
+        HasVoted = store.LoadRecord()?.LastVote is not null,
+        Expected = Expected,
+    };
+
+    public string? DisputeWith(PeersSnapshot peers) => _histories.SecondEnds(factory.Known.Chain, peers)
+        .Select(second => (End: second, Witnesses: _histories.WitnessesOf(second, peers)))
+        .Where(second => Choice.Judge(second.End, second.Witnesses) != SecondEnd.Unconfirmed)
+        .Select(second => $"{string.Join(", ", second.Witnesses.Select(peer => Owners().Label(peer)))} have another history after epoch "
+            + $"{second.End.End.Epoch.Number}: if the members confirm a restore that this node missed, move its data directory away")
+        .FirstOrDefault();
 
     public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current
         && (factory.Known.Chain.History.EndOf(epoch) is not { } end || end.Closing == fetched.Head);
@@ -88,7 +103,7 @@ internal sealed class ReplicaEpochs(
         return factory.Known.Chain.History.EndOf(end.Epoch) is { } known
             ? known == end.Handover.End.Statement
             // An end whose next epoch this binary cannot read must still stop the replica.
-            : NextEpoch.TryRead(end.Handover.Change) is null && IsConfirmed(end.Handover);
+            : NextEpoch.TryRead(end.Handover.Change) is null && IsConfirmed(end.Handover, peers);
     }
 
     public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
@@ -96,11 +111,8 @@ internal sealed class ReplicaEpochs(
         var chain = factory.Known.Chain;
         if (chain.Latest.Limits.HistoryId == default || factory.Known.Observers().Contains(self))
             return;
-        var restores = chain.All.Where(epoch => epoch.Epoch <= _current && epoch.Salvage is { IsExact: true }).ToList();
-        if ((restores.FindLast(one => one.Epoch < _remindedOf.GetValueOrDefault(peer)) ?? restores.LastOrDefault()) is not { } next)
-            return;
-        _remindedOf[peer] = next.Epoch;
-        Send(peers, peer, new EpochEnd(self, chain.HandoverOf(new Epoch(next.Epoch.Number - 1))!));
+        if (_histories.NextReminder(peer, chain.UpTo(_current), peers) is { } end)
+            Send(peers, peer, new EpochEnd(self, end));
     }
 
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)
@@ -126,38 +138,49 @@ internal sealed class ReplicaEpochs(
     private bool Learn(EpochEnd received, ReplicaId? witness, PeersSnapshot peers)
     {
         var (chain, handover, end) = (factory.Known.Chain, received.Handover, received.Handover.End.Statement);
-        if (chain.History.EndOf(end.Epoch) == end || !chain.IsSigned(handover))
+        var isKnown = chain.History.EndOf(end.Epoch) == end;
+        if (isKnown && witness is { } agreeing)
+            _histories.NoteAgreed(agreeing, end.Epoch);
+        if (isKnown || !chain.IsSigned(handover))
             return false;
         if (witness is { } peer)
-            _witnesses.Note(peer, end);
+            _histories.NoteOther(peer, handover, peers);
         if (chain.HandoverOf(end.Epoch) is { } first)
-            OnSecondEnd(first, handover, witness ?? received.From);
-        else if (IsConfirmed(handover))
+            OnSecondEnd(first, handover, witness ?? received.From, peers);
+        else if (IsConfirmed(handover, peers))
             return Learn(handover);
         else
-            AskWitnesses(end, peers);
+            AskWitnesses(handover, peers);
         return false;
     }
 
-    private bool IsConfirmed(Handover handover) => store.FindCommitted(handover.End.Statement.Height)?.Id == handover.End.Statement.Closing
-        || _witnesses.Confirm(factory.Known.Chain.Latest, handover, Certified(), hasVoted: store.LoadRecord()?.LastVote is not null);
+    private bool IsConfirmed(Handover handover, PeersSnapshot peers) =>
+        store.FindCommitted(handover.End.Statement.Height)?.Id == handover.End.Statement.Closing
+        || Choice.Follows(handover, _histories.WitnessesOf(handover, peers));
 
     /// <summary>A validator that has left the epoch responds with the end that it has followed.</summary>
-    private void AskWitnesses(EndStatement end, PeersSnapshot peers)
+    private void AskWitnesses(Handover handover, PeersSnapshot peers)
     {
-        var now = factory.Runtime.Time.GetElapsedTime(0);
-        if (_askedWitnesses is var (epoch, at) && epoch == end.Epoch && now - at < WitnessPause)
+        var (epoch, now) = (handover.End.Epoch, factory.Runtime.Time.GetElapsedTime(0));
+        var (_, since, last) = _askedWitnesses is { } asked && asked.Epoch == epoch ? asked : (epoch, now, now - WitnessPause);
+        if (now - last < WitnessPause)
             return;
-        _askedWitnesses = (end.Epoch, now);
-        foreach (var member in factory.Known.Chain.Latest.Committee.Members.Where(member => !_witnesses.Has(member, end)))
-            Send(peers, member, new Inquiry(self, 0) { InEpoch = end.Epoch });
+        _askedWitnesses = (epoch, since, now);
+        var witnesses = _histories.WitnessesOf(handover, peers);
+        foreach (var member in Choice.Trusted.SelectMany(committee => committee.Members).Except(witnesses))
+            Send(peers, member, new Inquiry(self, 0) { InEpoch = epoch });
+        if (now - since >= UsualWait && last - since < UsualWait)
+        {
+            Note($"this node stays in epoch {epoch.Number}, because too few validators confirm the end that a peer has sent. "
+                + "If the members confirm that the chain has continued, start this node with a recent genesis file");
+        }
     }
 
     /// <summary>Unless a restore explains the two ends, retired keys have signed one, and the node stops rather than choose.</summary>
-    private void OnSecondEnd(Handover first, Handover second, ReplicaId peer)
+    private void OnSecondEnd(Handover first, Handover second, ReplicaId peer, PeersSnapshot peers)
     {
         var (chain, epoch) = (factory.Known.Chain, second.End.Epoch);
-        if (_witnesses.Overrule(chain, second))
+        if (Choice.Judge(second, _histories.WitnessesOf(second, peers)) == SecondEnd.Prevails)
             throw new AbandonedStateException(store.CommittedHeight, epoch);
         if (!_disputing.Add(peer))
             return;

@@ -15,7 +15,10 @@ internal static class EpochRules
     private const int VariableBytes = 128;
 
     // Upper bound of an encoded salvage and the id of its history, without the signatures of its certificate.
-    private const int SalvageBytes = 224;
+    private const int SalvageBytes = 226;
+
+    // A signature and a restore.
+    private const int SalvageBytesPerValidator = Ed25519PublicKeys.SignatureSize + sizeof(long);
 
     /// <summary>The end of the year 9999, which leaves nine tenths of all views for ending the epoch.</summary>
     public static View LastSalvageView => Salvage.ViewAt(DateTimeOffset.MaxValue);
@@ -88,7 +91,7 @@ internal static class EpochRules
 
     /// <summary>A change carries its salvage once as bytes, and once in hexadecimal.</summary>
     public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
-        NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * Ed25519PublicKeys.SignatureSize))) is not null;
+        NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * SalvageBytesPerValidator))) is not null;
 
     /// <summary>Whether every salvage must name its history. Otherwise binaries up to 0.4.0 may draft or follow one.</summary>
     public static bool NamesHistories(ProtocolLimits current) => current.TypedFormat >= 4 || current.HistoryId != default;
@@ -111,6 +114,8 @@ internal static class EpochRules
     {
         if (next.Salvage is { View: var view } && view > LastSalvageView)
             return $"its salvage resumes in view {PlainTerms.AsTime(view)}, which leaves too few views: draft it again";
+        if (next.Salvage?.Restores.All.Length > (next.Salvage?.IsExact == true ? current.Committee.Size : current.Committee.MaxFaulty))
+            return "its salvage names more restores than it can be for: draft it again";
         if (next.NextReplica - current.NextReplica is > MaxNewNumbers and var used)
             return $"it uses up {used} replica numbers, and {MaxNewNumbers} are allowed; the next free one is {current.NextReplica}";
         return NoRoomLater(current.Terms, next.Terms, extraBytes: 0) is { } tooSmall

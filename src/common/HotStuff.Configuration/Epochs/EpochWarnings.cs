@@ -57,7 +57,8 @@ internal static class EpochWarnings
             yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
         if (salvage is { IsExact: true } && after.HistoryId == default)
             yield return "the signatures of lost epochs stay valid, so an old disk can bring them back: draft with this binary";
-        var tooOld = EpochRules.NamesHistories(before) ? null
+        var tooOld = salvage is { Restores.All.IsEmpty: false } ? "0.5.0"
+            : EpochRules.NamesHistories(before) ? null
             : after.HistoryId != default || !after.Revoked.All.IsEmpty ? "0.4.0"
             : before.History == 0 && after.History > 0 ? "0.3.0"
             : null;

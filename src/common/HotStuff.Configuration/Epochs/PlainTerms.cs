@@ -125,6 +125,7 @@ internal static class PlainTerms
         new("salvage", "salvage resumes in view", AsTime(salvage.View)),
         new("salvage", "salvage continues from block", salvage.From.Block.Hash.ToString()),
         new("salvage", "salvage keeps later blocks that a replica has", salvage.IsExact ? "no" : "yes"),
+        .. salvage.Restores.All.Select((floor, i) => new Term("salvage", $"salvage is for restore {i + 1}", AsTime(floor))),
         new(
             "salvage",
             "salvage block was certified in",

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -58,6 +59,16 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     // The backup may be older than the trusted epochs, because the archive connects it to them.
     private static Genesis WithoutEpochs(Genesis genesis) => genesis.Trusting([]);
 
+    private static string? DoubtOfMemory(Genesis genesis, EpochChain archived, Block last)
+    {
+        if (EpochMemory.Of(genesis) is not { } memory)
+            return null;
+        var why = archived.Merge(memory.Recall().Since(Epoch.Genesis), out var conflict) is not { } merged ? conflict
+            : merged == archived ? null
+            : merged.History.WhyNotHead(last.Epoch, last.Height, last.Id);
+        return why is null ? null : $"warning: this history may be abandoned, because {memory.FilePath} does not confirm it: {why}";
+    }
+
     /// <summary>Most blocks are read from only one archive, so the epochs of all are compared first.</summary>
     private void LearnEpochs(EpochChain trusted, ArchiveReader reader, ArchiveVerifier verifier, KnownEpochs epochs)
     {
@@ -65,14 +76,9 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
             verifier.Learn(handover);
         if (Archives.Count == 1)
             return;
-        foreach (var handover in reader.Handovers(Progress).Where(one => !IsOverruled(one)))
+        foreach (var handover in reader.Handovers(Progress).Where(one => !RestoreChoice.IsOverruled(trusted, one)))
             verifier.Learn(handover);
         reader.MayDiverge = epochs.Chain.All.Any(epoch => epoch.Salvage is not null);
-
-        // A trusted restore explains a second end of its epoch. It may also have undone a restore to an earlier epoch.
-        bool IsOverruled(Handover one) => trusted.Find(one.End.Epoch.Next)?.Salvage is not null
-            || (EpochChange.SalvageOf(one.Change) is { } undone
-                && trusted.All.Any(epoch => epoch.Epoch > one.End.Epoch && epoch.Salvage?.View > undone.View));
     }
 
     private string Audit(Genesis genesis, KnownEpochs epochs, Block? start, AuditExecution? execution)
@@ -100,6 +106,8 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         report.AppendLine(invariant, $"blocks {start.Height.Next.Number} to {last.Height.Number} are committed: {tally.Commands} commands");
         report.AppendLine(invariant, $"epochs: {start.Epoch.Number} to {last.Epoch.Number}");
         tally.Salvages(epochs.Chain).ForEach(line => report.AppendLine(line));
+        if (DoubtOfMemory(genesis, epochs.Chain, last) is { } doubt)
+            report.AppendLine(doubt);
         if (last.Time is { } time)
             report.AppendLine(invariant, $"time of the last block: {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         if (unproven > 0)

@@ -75,6 +75,17 @@ internal sealed class ChainCopy(string name) : IDisposable
         }
     }
 
+    /// <summary>The epochs that the genesis file and these copies prove together. Each copy's problem is noted.</summary>
+    /// <exception cref="StoreException">They contradict each other, or the member's memory.</exception>
+    public static EpochChain EpochsOf(Genesis genesis, IReadOnlyList<ChainCopy> copies, OfferedEpochs? memory = null)
+    {
+        var combined = RestoreChoice.Combine(
+            EpochChain.TrustedBy(genesis), [.. copies.Select(copy => new OfferedEpochs(copy.Name, copy.Handovers))], memory);
+        foreach (var (source, problem) in combined.Problems)
+            copies[source].Note(problem);
+        return combined.Contradiction is { } why ? throw new StoreException(why) : combined.Chain;
+    }
+
     public void AddBackup(Stream stream, Genesis genesis, WorkProgress progress)
     {
         // The backup may be older than the trusted epochs, because other copies can connect it to them.

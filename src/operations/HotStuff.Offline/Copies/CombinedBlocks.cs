@@ -84,7 +84,7 @@ internal sealed class CombinedBlocks
         if (_epochs.Latest.Limits.HistoryId != default)
             copy.Note($"its certificate of block {height.Number} is forged, or is of an epoch that was lost or that nothing proves");
         else if (!_epochs.History.Knows(certificate.Statement.Epoch))
-            copy.Note(CombinedEpochs.Unknown(certificate.Statement.Epoch));
+            copy.Note(RestoreChoice.Unknown(certificate.Statement.Epoch));
         else
             copy.Note($"its certificate of block {height.Number} is forged");
         return null;

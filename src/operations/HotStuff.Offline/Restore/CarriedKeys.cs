@@ -5,7 +5,7 @@ namespace HotStuff.Offline;
 
 /// <summary>The changes of keys that a restore gives up, and that its salvage repeats, so that no stolen key is valid again.</summary>
 /// <param name="kept">The epoch in which the restored history ends.</param>
-/// <param name="lost">The latest epoch that the copies prove, which may be the same.</param>
+/// <param name="lost">The latest epoch that the copies or the remembered epochs prove, which may be the same.</param>
 /// <param name="revoked">The revocations in the blocks that are given up.</param>
 internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lost, IReadOnlyList<Revocation> revoked)
 {
@@ -13,6 +13,9 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
     private const int MaxPerAuthority = 100;
 
     private const int BytesPerRevocation = 160;
+
+    /// <summary>The latest lost epoch that the member remembers. The copies may have another history, which is then repeated.</summary>
+    public EpochConfiguration? Remembered { get; init; }
 
     public bool IsEmpty => revoked.Count == 0 && !Retired.Any() && !Rotated.Any();
 
@@ -43,7 +46,9 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
         .. ByAuthority.Where(same => same.Count() > Share).Select(same =>
             $"warning: {same.Count() - Share} more revocations of the authority {same.Key} do not fit in the salvage: "
             + "draft it with --replace-authority"),
-        .. kept.Terms.Nodes.Where(node => lost.FindNode(node.Replica)?.IdentityKey != node.IdentityKey)
+        .. Authorities.Except(Retired.Concat((Remembered ?? lost).Limits.Authorities?.Keys ?? []), StringComparer.Ordinal)
+            .Select(key => $"warning: the authority key {key} is valid again, unless the salvage has --replace-authority"),
+        .. kept.Terms.Nodes.Where(node => IsGone(node, lost) || IsGone(node, Remembered ?? lost))
             .Select(node => node.Replica).Except(Rotated.Select(validator => validator.Replica))
             .Select(node => $"warning: the old keys of {node} are valid again, unless the salvage has --remove or --rotate {node.Index}"),
     ];
@@ -59,6 +64,8 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
             salvage: salvage,
             owners: WithLaterKeys(owners),
             revoked: new RevocationList(Revocations.Concat(further)));
+
+    private static bool IsGone(Validator node, EpochConfiguration later) => later.FindNode(node.Replica)?.IdentityKey != node.IdentityKey;
 
     private Validator WithLaterKeys(Validator validator) =>
         kept.Validators.Contains(validator) && Rotated.FirstOrDefault(later => later.Replica == validator.Replica) is { } rotated

@@ -1,6 +1,5 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Offline;
 
@@ -19,9 +18,6 @@ internal sealed class Descent(CertifiedBlock top, EpochChain epochs, RestoreOpti
 
     /// <summary>The commands above <see cref="Kept"/>, including retries.</summary>
     public long DroppedCommands { get; private set; }
-
-    /// <summary>Whether a command or a salvage above <see cref="Kept"/> may have revoked a key.</summary>
-    public bool DropsRevocations { get; private set; }
 
     /// <summary>The blocks from <see cref="Top"/> down.</summary>
     public List<BlockRun> AllRuns { get; } = [];
@@ -60,23 +56,12 @@ internal sealed class Descent(CertifiedBlock top, EpochChain epochs, RestoreOpti
     {
         if (Backup.IsClosing(block, epochs))
             Closing = block;
-        DropsRevocations |= Kept is null && block.IsOpening && epochs.Find(block.Epoch)?.Limits.Revoked.All.IsEmpty == false;
         if (Kept is not null || EpochChange.In(block) is not null)
             return;
         // A salvage must name a QC. In the one-round protocol, a child may carry statuses instead.
         if (options.Keeps(block) && epochs.History.IsSigned(certificate))
             Kept = new CertifiedBlock(block.Height, block.Time, certificate);
         else
-            Drop(block);
-    }
-
-    private void Drop(Block block)
-    {
-        DroppedCommands += block.CommandCount;
-        foreach (var batch in block.Segments)
-        {
-            foreach (var command in batch)
-                DropsRevocations |= RightsCommand.IsRevocation(command.Span);
-        }
+            DroppedCommands += block.CommandCount;
     }
 }

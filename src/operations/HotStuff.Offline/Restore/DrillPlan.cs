@@ -22,7 +22,10 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
 
         if (status.Epochs is { } running && plan.History.WhyNotIn(running) is { } doubt)
             return $"the copies may be of another history than the running chain, so take a new backup: {doubt}";
-        var salvage = SalvageChoice.Decide(Salvage.ViewAt(now), plan.History.Certificate, isRestore: true);
+        var salvage = SalvageChoice.Decide(Salvage.ViewAt(now), plan.History.Certificate, isRestore: true) with
+        {
+            Restores = new(kept.Validators.Select((_, i) => Salvage.FirstView.Plus(i))),
+        };
         var draft = plan.Carried.Draft(salvage, new MemberChanges().Make(kept), new OwnerChanges { Founders = genesis.Founders }, []);
         return EpochRules.NoRoom(EpochFile.EncodedBytes(draft.Configuration.Terms) + salvage.Encode().Length, kept.Limits);
     }

@@ -14,5 +14,7 @@ internal sealed record RestoreOptions
     /// <summary>The copy whose state may be used if only retired keys certify it.</summary>
     public ChainCopy? Trusted { get; init; }
 
+    public OwnKnowledge Own { get; init; } = new();
+
     public bool Keeps(Block block) => !(block.Height > ToHeight) && !(block.Time > ToTime);
 }

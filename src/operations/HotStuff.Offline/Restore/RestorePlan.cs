@@ -18,14 +18,18 @@ internal sealed class RestorePlan
     {
         if (options.ToTime is not null && !genesis.Limits.TimedBlocks)
             throw new StoreException("the blocks of this chain have no time: use --to-height");
-        (Copies, Epochs) = (copies, CombinedEpochs.Of(genesis, copies));
+        (Copies, Epochs) = (copies, ChainCopy.EpochsOf(genesis, copies, options.Own.Memory));
         var blocks = new CombinedBlocks(copies, Epochs, progress);
         _heads = copies.ToDictionary(copy => copy, blocks.HeadsOf);
         (Descent, Start) = Choose(blocks, options, progress);
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
         History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs);
-        Carried = new CarriedKeys(History.Epochs.Latest, Epochs.Latest, DroppedRevocations.Of(this, genesis, progress));
+        var reached = options.Own.Extend(Epochs);
+        var revoked = new DroppedRevocations(this, blocks, genesis, progress).Find(reached);
+        var remembered = options.Own.Extend(History.Epochs).Latest;
+        Carried = new CarriedKeys(History.Epochs.Latest, reached.Latest, revoked) { Remembered = remembered };
+        Losses = [.. options.Own.Losses(genesis, History.Epochs, History.Certificate, progress)];
     }
 
     public IReadOnlyList<ChainCopy> Copies { get; }
@@ -48,6 +52,9 @@ internal sealed class RestorePlan
         : null;
 
     public CarriedKeys Carried { get; }
+
+    /// <inheritdoc cref="OwnKnowledge.Losses"/>
+    public IReadOnlyList<string> Losses { get; }
 
     /// <summary>The newest block that a copy has a valid certificate of; null if there is none.</summary>
     public CertifiedBlock? HeadOf(ChainCopy copy) => _heads[copy].FirstOrDefault();

@@ -28,7 +28,9 @@ internal sealed class RestoreReport(RestorePlan plan)
             + "Every later one is lost, even if it was acknowledged.";
         yield return top.Height > last.Height
             ? $"This gives up {plan.Descent.DroppedCommands} commands that the copies have, up to {Position(top.Height, top.Time)}."
-            : "No copy can show that the chain ended there, so compare the epoch and the view with the other owners' copies.";
+            : "No copy can show that the chain ended there, so name the copies of all members.";
+        if (plan.WhyNotNewest is not null)
+            yield return "The commands of the newer copy that cannot be restored are lost too.";
         yield return "Idempotency keys of lost commands are free again, and timers that fired since then fire again.";
         if (last.Epoch < plan.Epochs.Latest.Epoch)
         {
@@ -36,7 +38,7 @@ internal sealed class RestoreReport(RestorePlan plan)
                 + $"{plan.Epochs.Latest.Epoch.Number}. The replicas need the keys that they had then, and signers an empty record";
         }
 
-        foreach (var line in plan.Carried.Describe())
+        foreach (var line in plan.Losses.Concat(plan.Carried.Describe()))
             yield return line;
     }
 

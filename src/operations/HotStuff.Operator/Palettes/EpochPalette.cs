@@ -141,6 +141,9 @@ internal sealed class EpochPalette : ICommandPalette
             throw new CommandProblemException($"{file}: {far}");
         if (arguments.Text(Merged) is { } other)
             next = next.Merge(NextEpoch.Load(PathOf(node, other)));
+        var losses = next.Configuration.Salvage is { } salvage
+            ? SalvageChoice.LossesOf(salvage, await node.Replicas.AskAsync(next: null, cancellation), [node.Self])
+            : [];
         (next, var renewed) = node.Approve(next, file);
         next.Save(file);
         var terms = next.Configuration;
@@ -148,7 +151,7 @@ internal sealed class EpochPalette : ICommandPalette
             ? []
             : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
-            [.. made, .. Describe(file, next, current, node.Founders)],
+            [.. made, .. Describe(file, next, current, node.Founders), .. losses],
             next.ProblemWith(current, EpochReview.NamesIn(terms.Terms, node.Founders))
                 ?? "no approval is missing: 'epoch submit' starts the epoch");
     }

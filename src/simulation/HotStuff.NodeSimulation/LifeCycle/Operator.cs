@@ -113,7 +113,8 @@ internal sealed class Operator
                 && SalvageChoice.Highest(status, offered) is { } from)
             {
                 var view = SalvageChoice.ViewFor(status, _process.Time.GetUtcNow());
-                var wanted = NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(view, from, isRestore: restored is not null));
+                var decision = SalvageChoice.Decide(view, from, isRestore: restored is not null, SalvageChoice.ReportsOf(status));
+                var wanted = NextEpoch.Draft(Current, salvage: decision);
                 var draft = _world.Member?.Drafts.Redraft(wanted) ?? wanted;
                 await ChangeAsync("a salvage", status.Unlisted(Distributed.Moves).ListIn(draft, Current));
                 return;

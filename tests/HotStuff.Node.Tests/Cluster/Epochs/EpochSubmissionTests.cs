@@ -161,13 +161,27 @@ public sealed class EpochSubmissionTests
     public async Task A_restore_is_rejected_if_more_than_f_replicas_still_have_later_blocks()
     {
         var last = Block.GenesisCertificate(Current.ChainId);
-        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true)), 0, 1, 2);
-        var restored = Report() with { Version = "0.5.0" };
+        var restored = Report() with { Version = "0.5.0", Floor = Salvage.FirstView };
+        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
         var intact = restored with { HighestCertified = last with { Statement = last.Statement with { View = new View(9) } } };
 
         _replicas.Status = new ChainStatus(Current, [restored, restored, intact, intact]);
         Assert.StartsWith("r2, r3 have later blocks than the backup", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
         _replicas.Status = new ChainStatus(Current, [restored, restored, restored, intact]);
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
+    }
+
+    [Fact]
+    public async Task The_salvage_of_an_earlier_restore_is_rejected_although_it_is_dated_after_the_last_one()
+    {
+        var first = Report() with { Version = "0.5.0", Floor = Salvage.ViewAt(Now) };
+        var again = first with { Floor = Salvage.ViewAt(Now.AddMinutes(5)) };
+        var decision = SalvageChoice.Decide(Salvage.ViewAt(Now.AddHours(2)), Block.GenesisCertificate(Current.ChainId), isRestore: true, [first]);
+        var restore = Approved(NextEpoch.Draft(Current, salvage: decision), 0, 1, 2);
+
+        _replicas.Status = new ChainStatus(Current, [again, again with { Replica = new(1) }, again with { Replica = new(2) }, null]);
+        Assert.StartsWith("it was not drafted for the last restore", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
+        _replicas.Status = new ChainStatus(Current, [first, first, first, again with { Replica = new(3) }]);
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
     }
 

@@ -57,13 +57,51 @@ public sealed class SecondEndTests : IDisposable
     }
 
     [Fact]
-    public void A_replica_in_a_lost_epoch_stops_when_two_validators_show_a_later_restore()
+    public void A_restored_replica_follows_the_end_of_another_restore_only_when_a_quorum_has()
     {
-        var epochs = Start(Chain.Restored);
+        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[3])) with { Floor = Salvage.FirstView });
 
-        Assert.DoesNotContain(true, Send(epochs, Ordinary, 1, 2, 3).Concat(Send(epochs, Again, 1)));
+        Assert.Equal([false, false, true], Send(Start(Chain.First), Again, 1, 2, 3));
+    }
+
+    [Fact]
+    public void A_replica_in_a_lost_epoch_stops_when_two_validators_show_a_restore()
+    {
+        var epochs = Start(Ordinary);
+
+        Assert.Equal([false], Send(epochs, Again, 1));
         Assert.Throws<AbandonedStateException>(() => Send(epochs, Again, 2));
-        Assert.DoesNotContain(true, Send(Start(Again), Chain.Restored, 1, 2, 3));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Between_two_restores_two_validators_cause_a_dispute_and_a_quorum_decides_whatever_the_dates(bool isOwnLater)
+    {
+        var (own, other) = isOwnLater ? (Again, Chain.Restored) : (Chain.Restored, Again);
+        var epochs = Start(own);
+
+        Send(epochs, other, 1, 2);
+        Assert.StartsWith("r1, r2 have another history after epoch 0", epochs.DisputeWith(PeersSnapshot.Empty), StringComparison.Ordinal);
+        Send(epochs, own, 2);
+        Assert.Null(epochs.DisputeWith(PeersSnapshot.Empty));
+
+        Send(epochs, other, 3);
+        Assert.Throws<AbandonedStateException>(() => Send(epochs, other, 2));
+    }
+
+    [Fact]
+    public void The_validators_in_the_members_epoch_file_are_witnesses_in_place_of_those_that_have_left()
+    {
+        var first = Chain.First.Latest;
+        var joined = ReplicaKeys.Create(first, new ReplicaId(4)).Describe(PortPlan.Default.Local(4));
+        var wiped = new ReplicaChoice(default, Chain.First);
+        var informed = wiped with { Expected = NextEpoch.Draft(first, first.Validators.Add(joined)).Configuration.Committee };
+        var end = Again.HandoverOf(Epoch.Genesis)!;
+
+        Assert.False(wiped.Follows(end, [new(3), new(4)]));
+        Assert.False(informed.Follows(end, [new(4)]));
+        Assert.True(informed.Follows(end, [new(3), new(4)]));
     }
 
     [Fact]

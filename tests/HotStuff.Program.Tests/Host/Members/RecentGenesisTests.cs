@@ -62,6 +62,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         RememberedEpochs.KeepOnly(genesis, EpochChain.Of(genesis));
 
         (await GrantAsync(Retired)).Succeeded();
+        Assert.Equal(_epochs.End!.Statement, EpochMemory.Of(genesis)!.RecallWithLost().End?.Statement);
     }
 
     [PlatformFact(Needs.Ecdsa)]

@@ -34,7 +34,10 @@ public sealed class DisasterRecoveryTests
             var halted = await cluster.RunAsync("status");
             Assert.Contains("the chain is halted: see \"Restore a lost chain\"", halted.FailedWith(1), StringComparison.Ordinal);
             (await cluster.RunAsync(["epoch", "salvage", "--backup", cluster.File("archive"), .. beforeAccident, "--out", epoch])).Succeeded();
-            (await Tool.RunAsync("epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--yes")).Succeeded();
+            var approval = await Tool.RunAsync(
+                "epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--own", backup, "--own", cluster.File("archive"), "--yes");
+            Assert.Contains($"your copy {cluster.File("archive")} reaches", approval.Succeeded(), StringComparison.Ordinal);
+            Assert.DoesNotContain(backup, approval.Output, StringComparison.Ordinal);
             (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();
 
             Assert.Equal("13\n", (await cluster.RunAsync("kv", "incr", "n")).Succeeded());

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Offline;
@@ -11,6 +12,28 @@ internal sealed class OpenCopies(ClientOptions options, CommandFiles files, Canc
     private readonly List<ChainCopy> _copies = [];
     private ScratchDirectory? _downloads;
 
+    /// <summary>What the member holds against the other copies.</summary>
+    public OwnKnowledge Own { get; set; } = new();
+
+    public static Option<string[]> OwnOption() => NewOption.RepeatableText(
+        "--own", "Only compares this copy of yours, and warns of what it has that would be lost; can be repeated", "SOURCE");
+
+    /// <summary>Opens copies that are only compared. One that cannot be read does not stop the command.</summary>
+    public void AddOwn(IEnumerable<string> paths)
+    {
+        foreach (var path in paths)
+        {
+            try
+            {
+                Own = Own with { Copies = [.. Own.Copies, ChainCopy.Open(path, options.Genesis.Trusting([]), files.Progress)] };
+            }
+            catch (StoreException problem)
+            {
+                Report([$"warning: your copy was not compared: {problem.Message}"]);
+            }
+        }
+    }
+
     public async Task<ChainCopy> AddAsync(string source)
     {
         var path = Directory.Exists(source) ? source : await files.BackupAsync(source);
@@ -22,7 +45,7 @@ internal sealed class OpenCopies(ClientOptions options, CommandFiles files, Canc
     public async Task DownloadAsync(
         IEnumerable<ReplicaId> nodes, Func<ClientOptions, CancellationToken, Task<(BackupKey, IDisposable)>> loadKey)
     {
-        var guided = options with { KnownEpoch = CombinedEpochs.Of(options.Genesis, _copies).Latest };
+        var guided = options with { KnownEpoch = ChainCopy.EpochsOf(options.Genesis, _copies).Latest };
         var (key, secret) = await loadKey(guided, cancellation);
         using var loaded = secret;
         foreach (var node in nodes)
@@ -40,7 +63,7 @@ internal sealed class OpenCopies(ClientOptions options, CommandFiles files, Canc
         }
     }
 
-    public RestorePlan Plan(RestoreOptions choices) => new(options.Genesis, _copies, choices, files.Progress);
+    public RestorePlan Plan(RestoreOptions choices) => new(options.Genesis, _copies, choices with { Own = Own }, files.Progress);
 
     /// <summary>Returns a warning for each running observer that has more than these copies.</summary>
     public async Task<IEnumerable<string>> FindNewerObserversAsync(RestorePlan plan)
@@ -62,7 +85,8 @@ internal sealed class OpenCopies(ClientOptions options, CommandFiles files, Canc
 
     public void Dispose()
     {
-        _copies.ForEach(copy => copy.Dispose());
+        foreach (var copy in _copies.Concat(Own.Copies))
+            copy.Dispose();
         _downloads?.Dispose();
     }
 }

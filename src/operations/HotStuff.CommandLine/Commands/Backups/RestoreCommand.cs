@@ -20,6 +20,7 @@ internal sealed class RestoreCommand : FileCommand
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of a chain that names none");
     private readonly Option<string?> _save = NewOption.FileOrPipe("--save", "Writes the result as one backup; - for a pipe");
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Only reports what each copy proves, and what is kept and lost");
+    private readonly Option<string[]> _own = OpenCopies.OwnOption();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
@@ -29,7 +30,7 @@ internal sealed class RestoreCommand : FileCommand
         : base("restore", "Fills a replica's empty data directory from surviving copies, to join a running chain or to restart a lost one.")
     {
         Add(_sources);
-        Add(_data, _machine, _lostChain, _dryRun, _save);
+        Add(_data, _machine, _lostChain, _dryRun, _save, _own);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -55,15 +56,19 @@ internal sealed class RestoreCommand : FileCommand
         using var saved = save is null ? null : new NewFile(save = await files.OutputAsync(save, isBinary: true));
         using var target = data is null || isDry ? null : new NewDirectory(data);
         using var copies = new OpenCopies(options, files, cancellationToken);
+        // A seeded replica loses nothing, and the running chain confirms its history.
+        if (!isSeed)
+        {
+            copies.Own = OwnKnowledge.RememberedWith(remembering.Genesis);
+            copies.AddOwn(arguments.GetValue(_own) ?? []);
+        }
+
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
         if (arguments.GetValue(_machine) is { } given)
             EpochRules.RequireMachine(plan.Epochs.Latest.Limits, given);
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
             : [.. await copies.FindNewerObserversAsync(plan), .. await CheckLossAsync(arguments, options, plan, cancellationToken)];
         copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
-        RememberedEpochs.Warn(remembering.Genesis, later => later.Handovers.Length > plan.Epochs.Latest.Epoch.Number && !isSeed
-            ? $"the chain has reached epoch {later.Handovers.Length}, but the copies end in epoch {plan.Epochs.Latest.Epoch.Number}"
-            : plan.History.WhyNotIn(EpochChain.TrustedBy(later)));
         if (saved is not null)
         {
             Backup.Write(plan.History, saved.Stream, files.Progress);

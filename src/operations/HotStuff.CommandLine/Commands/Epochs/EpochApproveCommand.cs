@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.CommandLine;
 
 /// <summary><c>hotstuff epoch approve</c>: shows what the next epoch changes, and signs its file with replica keys.</summary>
-internal sealed class EpochApproveCommand : HostCommand
+internal sealed class EpochApproveCommand : FileCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The next epoch's file" };
     private readonly Option<string[]> _keys = new("--key")
@@ -26,6 +26,7 @@ internal sealed class EpochApproveCommand : HostCommand
     private readonly Option<string?> _vouchFor = NewOption.OptionalText(
         "--vouch-for", "The owners that cannot sign their new keys, and with which you have confirmed the digest", "NAME,NAME");
 
+    private readonly Option<string[]> _own = OpenCopies.OwnOption();
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
 
@@ -33,7 +34,7 @@ internal sealed class EpochApproveCommand : HostCommand
         : base("approve", "Lists everything that the next epoch changes, and signs it with replica keys. At a terminal, asks first.")
     {
         Add(_file);
-        Add(_keys, _merge, _digest, _vouchFor, _yes);
+        Add(_keys, _merge, _digest, _vouchFor, _own, _yes);
         _current.AddTo(this);
     }
 
@@ -44,7 +45,7 @@ internal sealed class EpochApproveCommand : HostCommand
         "hotstuff epoch approve next.json --key replica-1.key --merge from-alice/epoch-1.json"
     ];
 
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         // The file is read once, so that replacing it after the review changes nothing.
         var file = arguments.GetRequiredValue(_file);
@@ -66,6 +67,16 @@ internal sealed class EpochApproveCommand : HostCommand
         var replicas = chain is null ? null : new EpochReplicas(chain, CurrentReplicas.AnswerBound);
         if (await SalvageChoice.WhyNotApproveAsync(next, TimeProvider.System.GetUtcNow(), replicas, cancellationToken) is { } far)
             throw new ProblemException($"{file}: {far}");
+        if (chain is not null && next.Configuration.Salvage is { } salvage)
+        {
+            await SalvageLosses.ReportAsync(
+                chain, salvage, arguments.GetValue(_own) ?? [], keys.ConvertAll(key => key.Own.Replica), files, cancellationToken);
+        }
+        else if (arguments.IsGiven(_own))
+        {
+            throw ProblemException.Usage("--own is only for a salvage, and needs the genesis file");
+        }
+
         if (Confirmation.IsPossible && !arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
         {
             using var keyboard = new Keyboard();

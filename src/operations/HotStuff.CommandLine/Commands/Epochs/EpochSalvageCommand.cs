@@ -40,7 +40,8 @@ internal sealed class EpochSalvageCommand : FileCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var (proven, carried) = await ReadCopiesAsync(arguments, files, cancellationToken);
+        var own = OwnKnowledge.RememberedWith(_current.Read(arguments).Genesis);
+        var (proven, carried) = await ReadCopiesAsync(arguments, own, files, cancellationToken);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var current = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
@@ -86,9 +87,25 @@ internal sealed class EpochSalvageCommand : FileCommand
                 + $"then draft again with {string.Join(' ', holders.Select(holder => $"--ignore {holder.Index}"))}");
         }
 
-        var next = Save(arguments, file, status, SalvageChoice.Decide(view, from, isExact), carried ?? new(current, current, []));
+        var decision = SalvageChoice.Decide(view, from, isExact, isExact ? SalvageChoice.ReportsOf(status) : replicas);
+        var next = Save(arguments, file, status, decision, carried ?? Remembered(own, status));
+        var absent = current.Committee.Members.Except(SalvageChoice.Followers(decision, status)).ToList();
+        if (isExact && absent.Count > 0)
+            Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");
         PrintDraft(file, next, from, isExact);
         return ExitCode.Ok;
+    }
+
+    /// <summary>The changes of keys in the lost epochs that this member remembers.</summary>
+    private static CarriedKeys Remembered(OwnKnowledge own, ChainStatus status)
+    {
+        var current = status.Configuration;
+        if (status.Epochs?.UpTo(current.Epoch) is not { } kept)
+            return new(current, current, []);
+        var reached = own.Extend(kept);
+        var carried = new CarriedKeys(current, reached.Latest, [.. DroppedRevocations.OfSalvagesAfter(current.Epoch, reached)]);
+        Terminal.Lines(carried.Describe());
+        return carried;
     }
 
     private NextEpoch Save(ParseResult arguments, string file, ChainStatus status, Salvage salvage, CarriedKeys carried)
@@ -131,11 +148,12 @@ internal sealed class EpochSalvageCommand : FileCommand
 
     /// <summary>The last block of the copies, and what the salvage repeats; both null if no copy is named.</summary>
     private async Task<(QuorumCertificate?, CarriedKeys?)> ReadCopiesAsync(
-        ParseResult arguments, CommandFiles files, CancellationToken cancellation)
+        ParseResult arguments, OwnKnowledge own, CommandFiles files, CancellationToken cancellation)
     {
         if (!arguments.IsGiven(_backup) && !_copies.IsGiven(arguments))
             return default;
         using var copies = new OpenCopies(_current.Read(arguments), files, cancellation);
+        copies.Own = own;
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], copies, _current.LocalCluster(arguments));
         if (RestoreChecks.WhyNotWith(_current.Read(arguments).Genesis, plan.History) is { } whyNot)
             throw new ProblemException(whyNot);

@@ -161,10 +161,25 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
+    /// <summary>Lines that make the restore compare what is left of this node's archive, and its newest backup.</summary>
+    private IEnumerable<string> OwnCopies
+    {
+        get
+        {
+            if (machine.ArchiveVolume is { } archive)
+                yield return $"\n  [ ! -e {machine.FolderOn(archive)}/.id ] || set -- \"$@\" --own {machine.FolderOn(archive)}";
+            if (machine.BackupVolume is { } backups)
+            {
+                yield return $"\n  newest=$(printf '%s\\n' {machine.FolderOn(backups)}/daily-*.backup | tail -n 1)";
+                yield return "\n  [ ! -e \"$newest\" ] || set -- \"$@\" --own \"$newest\"";
+            }
+        }
+    }
+
     private string Restore() =>
         $"""
         if [ $# -gt 0 ]; then
-          touch restoring
+          touch restoring{string.Concat(OwnCopies)}
           (cd "$caller" && runuser -u {NodeUser} -- {Program} {machine.RestoreArguments($"{Home}/node", $"{Home}/node/data")})
           case " $* " in *" --lost-chain "*) echo "Draft that salvage in your own folder, with your genesis file and copies." ;; esac
         fi

@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Offline;
+namespace HotStuff.Crypto;
 
 /// <summary>
 /// The unverified handovers that the keeper of one copy has followed. An archive also holds the epochs that a restore gave up, before those

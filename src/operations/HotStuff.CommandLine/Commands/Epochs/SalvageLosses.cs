@@ -1,0 +1,38 @@
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Offline;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>Tells a member what it has that a salvage gives up: in its remembered epochs, its copies and its replicas.</summary>
+internal static class SalvageLosses
+{
+    public static async Task ReportAsync(
+        ClientOptions chain, Salvage salvage, string[] paths, List<ReplicaId> replicas, CommandFiles files, CancellationToken cancellation)
+    {
+        using var copies = new OpenCopies(chain, files, cancellation) { Own = OwnKnowledge.RememberedWith(chain.Genesis) };
+        copies.AddOwn(paths);
+        var status = await AskAsync(chain, cancellation);
+        var (epoch, known) = (salvage.From.Statement.Epoch, status?.Epochs ?? EpochMemory.KnownTo(chain.Genesis));
+        copies.Report(known.Find(epoch) is null
+            ? [$"warning: epoch {epoch.Number} is unknown, so nothing of yours was compared with this salvage"]
+            : copies.Own.Losses(chain.Genesis, known.UpTo(epoch), salvage.From, files.Progress));
+        if (status is not null)
+            copies.Report(SalvageChoice.LossesOf(salvage, status, replicas));
+    }
+
+    // The machine with the key may have no network.
+    private static async Task<ChainStatus?> AskAsync(ClientOptions chain, CancellationToken cancellation)
+    {
+        try
+        {
+            return await HotStuffClient.AskStatusAsync(
+                chain with { WaitsForSlowQuorum = false }, includeDigest: false, CurrentReplicas.AnswerBound, cancellation: cancellation);
+        }
+        catch (HotStuffClientException)
+        {
+            return null;
+        }
+    }
+}
