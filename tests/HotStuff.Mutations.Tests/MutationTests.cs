@@ -13,6 +13,8 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
         "EnterOnlyWithCertificate", "ProposalsMonotone", "NothingAboveClosingBlock",
     ];
 
+    protected ITestOutputHelper Output => output;
+
     /// <summary>Asserts that the mutant compiles, and that one of its hunts finds one of the expected invariants broken.</summary>
     protected void Find(string name)
     {
