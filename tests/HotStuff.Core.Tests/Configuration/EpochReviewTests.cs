@@ -208,6 +208,7 @@ public sealed class EpochReviewTests
         BlockId block => [(path, new BlockId(new Digest(Convert.FromHexString($"{block.Hash.ToString()[..^4]}0000"))))],
         Digest => [(path, Digest.Of([1]))],
         RevocationList => [(path, new RevocationList([new(Alpha, Alpha)]))],
+        RestoreList => [(path, new RestoreList([Salvage.FirstView.Plus(7)]))],
         Phase => [(path, Phase.Commit)],
         Signature => [(path, new Signature(new byte[] { 1 }))],
         QuorumCertificate or VoteStatement or View => Variants(value, path),

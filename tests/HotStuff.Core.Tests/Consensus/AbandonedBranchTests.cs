@@ -122,7 +122,7 @@ public sealed class AbandonedBranchTests
         var closing = Formats.Default.CreateBlock(
             _inputs.Committee.Chain, Epoch.Genesis, view, new Height(1), _inputs.Leaders.LeaderOf(view), _lost[0].Justify, [change]);
 
-        var effects = replica.Take(_inputs, _inputs.Propose(closing, _inputs.GiveUp(view.Number - 1)));
+        var effects = replica.Happens(new ReplicaEvent.ProposalReceived(new(_inputs.Propose(closing, _inputs.GiveUp(view.Number - 1)))));
         for (var (last, i) = (closing, 1); i <= 3; i++)
             replica.Take(_inputs, _inputs.Propose(last = _inputs.Child(last, view.Number + i)));
 

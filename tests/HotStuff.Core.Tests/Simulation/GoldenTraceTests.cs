@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [VariantTheory]
-    [InlineData("chained", 4, "3002062ceffa8aef")]
-    [InlineData("chained", 7, "52906a29c650c813")]
-    [InlineData("hotstuff2", 4, "a358ff951674c3e0")]
-    [InlineData("hotstuff2", 7, "d8af7d4e6ea6e380")]
-    [InlineData("basic", 4, "e278bba6aa9b2bcc")]
-    [InlineData("basic", 7, "fa2e9089db8a9a0f")]
-    [InlineData("fast", 4, "55c0cf80b34cfa7d")]
-    [InlineData("fast", 7, "f270e8617ebed0c0")]
+    [InlineData("chained", 4, "c3bd7fd04c002c39")]
+    [InlineData("chained", 7, "a03e0848d885fa84")]
+    [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
+    [InlineData("hotstuff2", 7, "ec98f149eb95712e")]
+    [InlineData("basic", 4, "aea62933267eaea8")]
+    [InlineData("basic", 7, "882f43f415944d8f")]
+    [InlineData("fast", 4, "3c69dda2be34ecfb")]
+    [InlineData("fast", 7, "53ec8b56d94b62fb")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
