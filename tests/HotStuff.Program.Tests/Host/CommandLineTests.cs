@@ -143,7 +143,7 @@ public sealed class CommandLineTests
     public void Every_example_in_the_help_parses()
     {
         var examples = Program.CommandLine.Create().Subcommands.SelectMany(command => (Command[])[command, .. command.Subcommands])
-            .OfType<HostCommand>().SelectMany(command => command.Examples).ToArray();
+            .OfType<HostCommand>().SelectMany(command => command.Examples).Concat(GroupedHelp.FirstSteps).ToArray();
 
         Assert.NotEmpty(examples);
         Assert.All(examples, example => Assert.Empty(Program.CommandLine.Parse(CommandLines.Arguments(example)!).Errors));

@@ -7,6 +7,16 @@ namespace HotStuff.CommandLine;
 /// <summary>Prints <c>--help</c>, with commands and options in groups, and with the command's examples.</summary>
 internal sealed class GroupedHelp(IEnumerable<CommandEntry> entries) : SynchronousCommandLineAction
 {
+    public static IReadOnlyList<string> FirstSteps =>
+    [
+        "hotstuff demo",
+        "hotstuff up --program bin/Shop.dll --owners alpha,beta,gamma,delta",
+        "hotstuff status",
+        "hotstuff pbm --dir local/alpha/operator inspect tables",
+        "hotstuff down",
+        "hotstuff provision --help",
+    ];
+
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
@@ -19,7 +29,7 @@ internal sealed class GroupedHelp(IEnumerable<CommandEntry> entries) : Synchrono
         page.Paragraph("Description", command.Description ?? "");
         page.Lines("Usage", [$"{usage}{(command.Subcommands.Count > 0 ? " [command]" : "")} [options]"]);
         page.Table([.. Arguments(command), .. Commands(command), .. Options(command)]);
-        page.Lines("Examples", command is RootCommand ? ["hotstuff keygen --help"] : (command as HostCommand)?.Examples ?? []);
+        page.Lines("Examples", command is RootCommand ? FirstSteps : (command as HostCommand)?.Examples ?? []);
         return ExitCode.Ok;
     }
 
