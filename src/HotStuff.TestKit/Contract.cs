@@ -26,7 +26,7 @@ public static class Contract
     public static void Check(TypedStateMachine machine, string? file = null, [CallerFilePath] string source = "")
     {
         ArgumentNullException.ThrowIfNull(machine);
-        var path = Path.Combine(Path.GetDirectoryName(source) ?? "", file ?? $"{machine.GetType().Name}.contract.txt");
+        var path = Beside(source, file ?? $"{machine.GetType().Name}.contract.txt");
         var current = Of(machine);
         string[] kept = File.Exists(path) ? [.. File.ReadLines(path).Select(line => line.Trim()).Where(line => line.Length > 0)] : [];
         var versions = kept.Select(VersionOf).ToHashSet(StringComparer.Ordinal);
@@ -62,6 +62,28 @@ public static class Contract
                 LinesOf(machine, version).Order(StringComparer.Ordinal).Select(line => $"{version} {line}")),
         ];
     }
+
+    /// <summary>
+    /// A deterministic build replaces the start of the source's path, as in /_/Shop.Tests. Then the longest rest of it counts that is found
+    /// in or above the test's folder.
+    /// </summary>
+    private static string Beside(string source, string file)
+    {
+        var folder = Path.GetDirectoryName(source) ?? "";
+        if (folder.Length == 0 || Directory.Exists(folder))
+            return Path.Combine(folder, file);
+        var parts = folder.Split(['/', '\\'], StringSplitOptions.RemoveEmptyEntries);
+        var found =
+            from skipped in Enumerable.Range(1, parts.Length)
+            from root in WithParents(Environment.CurrentDirectory).Concat(WithParents(AppContext.BaseDirectory))
+            let candidate = Path.Combine([root, .. parts[skipped..]])
+            where File.Exists(Path.Combine(candidate, file)) || File.Exists(Path.Combine(candidate, Path.GetFileName(source)))
+            select candidate;
+        return Path.Combine(found.FirstOrDefault(folder), file);
+    }
+
+    private static IEnumerable<string> WithParents(string? folder) =>
+        folder is null ? [] : WithParents(Path.GetDirectoryName(folder)).Prepend(folder);
 
     private static string VersionOf(string line) => line.Split(' ')[0];
 

@@ -51,6 +51,16 @@ public sealed class VersionTests
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_contract_is_found_although_a_deterministic_build_has_replaced_the_path_of_its_test()
+    {
+        const string Source = "/_/tests/HotStuff.PublicApi.Tests/Samples/Auctions/AuctionHouseTests.cs";
+
+        var difference = Assert.Throws<TestKitException>(() => Contract.Check(new Old.Shop(), "AuctionHouse.contract.txt", Source));
+
+        Assert.Contains("was: 1 command OpenLot", difference.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>These bytes are in every user's state. A change here splits chains during an upgrade of the library.</summary>
     [Theory]
     [InlineData(1)]
