@@ -17,7 +17,9 @@ internal static class ConfiguredKeys
         var values = configuration.GetSection(section).AsEnumerable()
             .Where(entry => entry.Value is not null && entry.Key.Length > section.Length)
             .Select(entry => new NamedValue(
-                entry.Key, entry.Value!, providers.FindLastIndex(provider => provider.TryGet(entry.Key, out _))));
+                entry.Key, entry.Value!, providers.FindLastIndex(provider => provider.TryGet(entry.Key, out _))))
+            // WebApplicationFactory passes each section above a setting as an empty value.
+            .Where(one => one is not { Value: "", Source: >= 0 } || !providers[one.Source].GetChildKeys([], one.Name).Any());
         return WrittenLists.Join(values, StringComparer.OrdinalIgnoreCase)
             .OrderBy(setting => setting.Source)
             .Select(setting => new WrittenSetting(

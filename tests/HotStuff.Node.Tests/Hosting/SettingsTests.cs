@@ -26,6 +26,14 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(TimeSpan.FromSeconds(3), Read(new() { [key] = "3 s" }).Pacemaker.BaseTimeout);
 
     [Fact]
+    public void The_empty_sections_that_a_web_test_passes_above_a_setting_are_ignored()
+    {
+        var settings = Read(new() { ["HotStuff:Ops"] = "", ["HotStuff:Ops:Seeds"] = "", ["HotStuff:Ops:Seeds:0"] = "a:1" });
+
+        Assert.Equal(["a:1"], settings.Ops.Seeds);
+    }
+
+    [Fact]
     public void Configuration_arrays_are_read_as_lists()
     {
         var settings = Read(new() { ["HotStuff:Ops:Seeds:0"] = "10.0.0.1:4053", ["HotStuff:Ops:Seeds:1"] = "10.0.0.2:4053" });
