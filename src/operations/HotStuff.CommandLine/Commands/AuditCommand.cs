@@ -16,6 +16,7 @@ internal sealed class AuditCommand : FileCommand
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "Executes the commands with the service's program, a .dll or an executable, and compares the checkpoints", "FILE");
 
+    private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "Executes the commands with the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("Executes the commands with this built-in state machine");
     private readonly Option<string?> _export = NewOption.FileOrPipe(
@@ -33,7 +34,7 @@ internal sealed class AuditCommand : FileCommand
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
-        Add(_genesis, _program, _keyValue, _machine, _export, _clientsOnly, _skipReads, _backup, _minHeight);
+        Add(_genesis, _program, _settings, _keyValue, _machine, _export, _clientsOnly, _skipReads, _backup, _minHeight);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -44,7 +45,7 @@ internal sealed class AuditCommand : FileCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
+        var program = ServiceProgram.Of(arguments.GetValue(_program), arguments.GetValue(_settings));
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
         if (program is not null && machine is not null)
             throw ProblemException.Usage("--program cannot be combined with --key-value or --machine");

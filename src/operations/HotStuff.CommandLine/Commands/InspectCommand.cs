@@ -27,6 +27,7 @@ internal sealed class InspectCommand : FileCommand
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
+    private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "The chain runs the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of a chain that names none");
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes the page as JSON");
@@ -38,7 +39,7 @@ internal sealed class InspectCommand : FileCommand
     {
         Arguments.Add(_backup);
         Arguments.Add(_view);
-        Add(_genesis, _program, _keyValue, _machine, _json, _export);
+        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -50,7 +51,7 @@ internal sealed class InspectCommand : FileCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
+        var program = ServiceProgram.Of(arguments.GetValue(_program), arguments.GetValue(_settings));
         var machine = BuiltInMachines.Named(arguments.GetValue(_machine), arguments.GetValue(_keyValue));
         if (program is not null && machine is not null)
             throw ProblemException.Usage(NameOneMachine);

@@ -14,6 +14,7 @@ internal sealed class RehearseCommand : FileCommand
     private readonly Argument<string> _new = new("NEW") { Description = "The binary to install; repeat OLD to test its determinism" };
     private readonly Option<string> _data = NewOption.Text("--data", "A copy of a stopped replica's data directory", "data", "DIR");
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "The genesis file of the chain", "genesis.json", "FILE");
+    private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
     private readonly Option<bool> _skipReads = NewOption.Flag("--skip-reads", "Does not run and compare ordered reads");
     private readonly Option<double?> _timeout = NewOption.OptionalSeconds(
         "--request-timeout", "Fails at a request that runs this long; by default it is only named", 1, 86_400);
@@ -26,7 +27,7 @@ internal sealed class RehearseCommand : FileCommand
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
-        Add(_data, _genesis, _skipReads, _timeout);
+        Add(_data, _genesis, _settings, _skipReads, _timeout);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff rehearse old/Shop.dll new/Shop.dll --data copy --genesis genesis.json"];
@@ -34,7 +35,9 @@ internal sealed class RehearseCommand : FileCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         TimeSpan? timeout = arguments.GetValue(_timeout) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
-        var programs = Array.ConvertAll([_old, _new], path => new ServiceProgram(arguments.GetRequiredValue(path)) { Timeout = timeout });
+        var settings = ServiceProgram.ReadSettings(arguments.GetValue(_settings));
+        var programs = Array.ConvertAll(
+            [_old, _new], path => new ServiceProgram(arguments.GetRequiredValue(path)) { Timeout = timeout, Settings = settings });
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         var data = Path.GetFullPath(arguments.GetRequiredValue(_data));
         if (!OfflineState.HasStore(data))

@@ -1,5 +1,7 @@
+using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using HotStuff.Hosting;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -19,6 +21,22 @@ internal sealed class ServiceProgram
 
     /// <summary>How long one request of a plan may run; null for no limit.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>What overrides the published settings while the program carries out a plan.</summary>
+    public IReadOnlyDictionary<string, string?> Settings { get; init; } = ReadSettings(null);
+
+    private string Folder => Path.GetDirectoryName(FullPath)!;
+
+    public static Option<string?> SettingsOption() => NewOption.OptionalText(
+        "--settings", "A JSON file, such as a node's appsettings.json, with settings that the program needs to start", "FILE");
+
+    public static Dictionary<string, string?> ReadSettings(string? file) => AppSettings.Read(file is null ? [] : [file]);
+
+    /// <summary>The program of the options <c>--program</c> and <c>--settings</c>; null if there is none.</summary>
+    public static ServiceProgram? Of(string? path, string? settingsFile) =>
+        path is not null ? new ServiceProgram(path) { Settings = ReadSettings(settingsFile) }
+        : settingsFile is null ? null
+        : throw ProblemException.Usage("--settings needs --program");
 
     /// <summary>Has the program carry out a plan, whose paths must be absolute. Returns the plan's report.</summary>
     /// <exception cref="ProblemException">The program failed.</exception>
@@ -40,7 +58,8 @@ internal sealed class ServiceProgram
             || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase)
             || line.Contains("discriminator id 'description'", StringComparison.Ordinal);
 
-        string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}";
+        string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
+            + (plan is DescriptionPlan || Settings.Count > 0 ? "" : "; if its Program.cs needs the node's settings, pass --settings FILE");
     }
 
     /// <summary>Runs the program in the folder of the plan. Returns the lines of its standard error, then those of its output.</summary>
@@ -48,10 +67,11 @@ internal sealed class ServiceProgram
         string variable, string planFile, string genesisFile, CancellationToken cancellation)
     {
         var start = StartInfo(Path.GetDirectoryName(planFile)!);
+        Pass(Settings, prefix: "", start);
         start.Environment[variable] = planFile;
         // An application may resolve its client before it starts the host, and the client reads this file.
         start.Environment["HOTSTUFF__GENESIS_FILE"] = genesisFile;
-        start.Environment["DOTNET_CONTENTROOT"] = Path.GetDirectoryName(FullPath);
+        start.Environment["DOTNET_CONTENTROOT"] = Folder;
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         start.Environment[ProgramChannel.Variable] = "1";
@@ -86,14 +106,14 @@ internal sealed class ServiceProgram
         return failure is null ? lines : [failure, .. lines];
     }
 
-    /// <summary>Describes a start in a folder, with pipes for the standard streams.</summary>
-    public ProcessStartInfo StartInfo(string folder)
+    /// <summary>Describes a start in a node's folder.</summary>
+    public ProcessStartInfo StartInfoOfNode(string folder)
     {
-        var start = FullPath.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
-            ? new ProcessStartInfo("dotnet", [FullPath])
-            : new ProcessStartInfo(FullPath);
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        (start.WorkingDirectory, start.StandardErrorEncoding) = (folder, StandardStreams.Utf8);
+        var start = StartInfo(folder);
+        var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT")
+            ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Production";
+        // With this prefix, the node's file takes precedence. Unlike PublishedFiles, it works with every builder and release.
+        Pass(AppSettings.PublishedIn(Folder, environment), "DOTNET_", start);
         return start;
     }
 
@@ -106,6 +126,28 @@ internal sealed class ServiceProgram
         catch (Win32Exception problem)
         {
             throw new ProblemException($"{FullPath} cannot be started: {problem.Message}", problem);
+        }
+    }
+
+    /// <summary>Describes a start in a folder, with pipes for the standard streams.</summary>
+    private ProcessStartInfo StartInfo(string folder)
+    {
+        var start = FullPath.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
+            ? new ProcessStartInfo("dotnet", [FullPath])
+            : new ProcessStartInfo(FullPath);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        (start.WorkingDirectory, start.StandardErrorEncoding) = (folder, StandardStreams.Utf8);
+        return start;
+    }
+
+    private static void Pass(IReadOnlyDictionary<string, string?> settings, string prefix, ProcessStartInfo start)
+    {
+        // The user's own variables win, in any case of letters.
+        var taken = start.Environment.Keys.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var (key, value) in settings)
+        {
+            if (prefix + key.Replace(":", "__", StringComparison.Ordinal) is var name && !taken.Contains(name))
+                start.Environment[name] = value;
         }
     }
 }

@@ -53,7 +53,7 @@ internal sealed class SuperviseCommand : HostCommand
     private static async Task<(int ExitCode, string Reason)> RunOnceAsync(
         ServiceProgram program, OwnerFolder folder, LogFile log, CancellationToken cancellationToken)
     {
-        var start = program.StartInfo(folder.Node);
+        var start = program.StartInfoOfNode(folder.Node);
         start.Environment[SupervisedHost.Variable] = "1";
         using var process = program.Start(start);
         string? cause = null, last = null;

@@ -41,6 +41,7 @@ public sealed class OwnProvisionTests : IDisposable
 
         Assert.Contains("ExecStart=/opt/ledger/Ledger", await File.ReadAllLinesAsync(Out("alpha", "alpha.example/hotstuff.service")));
         var settings = await File.ReadAllTextAsync(Out("alpha", "alpha.example/node/appsettings.json"));
+        Assert.Contains("\"HostingStartupAssemblies\": \"HotStuff.Hosting\"", settings, StringComparison.Ordinal);
         Assert.Contains("\"ConfigFile\": \"replica.conf\"", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("GrantFile", settings, StringComparison.Ordinal);
     }

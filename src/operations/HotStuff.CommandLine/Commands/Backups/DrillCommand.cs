@@ -18,14 +18,15 @@ internal sealed class DrillCommand : FileCommand
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
+    private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
 
     public DrillCommand()
-        : base("drill", "Rehearses the restore of a lost chain without any keys, and says up to which block it would succeed.")
+        : base("drill", "Tests the restore of a lost chain without any keys, and says up to which block it would succeed.")
     {
         Add(_sources);
-        Add(_program, _machine);
+        Add(_program, _settings, _machine);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -38,7 +39,7 @@ internal sealed class DrillCommand : FileCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var program = arguments.GetValue(_program) is { } path ? new ServiceProgram(path) : null;
+        var program = ServiceProgram.Of(arguments.GetValue(_program), arguments.GetValue(_settings));
         if (program is not null && arguments.IsGiven(_machine))
             throw ProblemException.Usage("--program cannot be combined with --machine");
         var options = _current.Read(arguments);

@@ -119,7 +119,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         TextFiles.CreateSecret(Path.Combine(signer, SignerToken), token);
     }
 
-    /// <summary>Makes a .NET host that starts in the node's folder read the node's settings.</summary>
+    /// <summary>Makes a .NET host that starts in the node's folder read the node's settings, over its published ones.</summary>
     public void WriteProgramSettings(string node, bool hasGrant)
     {
         var client = new JsonObject { ["Tls"] = "Required" };
@@ -133,12 +133,13 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
         var json = new JsonObject
         {
+            [PublishedFiles.Key] = PublishedFiles.Assembly,
             ["Logging"] = new JsonObject { ["LogLevel"] = new JsonObject { ["Microsoft.AspNetCore"] = "Warning" } },
             ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
             ["HotStuffClient"] = client,
             [HostSection.Name] = new JsonObject { [HostSection.ExitAfterHungRead] = "20 s" },
         };
-        ConfigurationFile.Replace(Path.Combine(node, "appsettings.json"), GenesisFile.ToBytes(json));
+        ConfigurationFile.Replace(Path.Combine(node, AppSettings.FileName), GenesisFile.ToBytes(json));
     }
 
     private string SettingsText(string? backupKey) =>
