@@ -57,8 +57,9 @@ internal sealed class UpCommand : HostCommand
         foreach (var (owner, seat) in consortium.Owners.Zip(consortium.Genesis.Validators).Where(one => one.First.Failure is null))
         {
             var log = Path.Combine(arguments.GetRequiredValue(_directory), Path.GetRelativePath(directory.Root, owner.Folder.LogFile));
+            var page = Pages.AddressOf(seat.Address, owner.Folder) is { } address ? $" page {address}," : "";
             Console.Out.WriteLine($"{owner.Folder.Name.PadRight(width)} {(owner.IsNew ? "started" : "running")}, {owner.Summary}, "
-                + $"{seat.Replica} at {seat.Address.At(seat.Address.Ports.Client)}, log {log}");
+                + $"{seat.Replica} at {seat.Address.At(seat.Address.Ports.Client)},{page} log {log}");
         }
 
         var failures = consortium.Owners.Select(owner => owner.Failure).OfType<string>().ToList();

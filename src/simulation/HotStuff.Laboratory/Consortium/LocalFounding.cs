@@ -1,7 +1,7 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Hosting;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -17,13 +17,14 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
     public const int MaxOwners = 40;
 
     private const string Chain = "local";
-    private const string AppSettings = "appsettings.json";
     private const int DefaultWebPort = 5100;
+    private const string PlainPage =
+        """
+        # The live page is only on loopback, and no browser trusts the node's certificate.
+        hotstuff.http { certificate-file = "", certificate-key-file = "" }
+        """;
 
     private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
-
-    // These sections name files and ports, which differ between the owners.
-    private static readonly string[] OwnSections = ["HotStuff", "HotStuffClient", "Urls", "Kestrel"];
 
     /// <summary>Creates a folder for each owner, and the genesis file.</summary>
     public async Task FoundAsync(ClusterDirectory directory, IEnumerable<string> owners, CancellationToken cancellationToken)
@@ -107,6 +108,8 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
             Limits = genesis.Limits,
             Program = program.FullPath,
         };
+        // Commands that sign look for the owner's own copy beside its keys.
+        genesis.Save(new ClusterDirectory(folder.Root).GenesisFile);
         genesis.Save(new ClusterDirectory(PrivateFiles.CreateDirectory(folder.PathOf(Deployment.Operator))).GenesisFile);
         using var authority = ClientKey.Load(folder.PathOf(MemberCreateCommand.AuthorityFile));
         new Deployment(genesis, [(machine, keys)], Days: 365, IsKubernetes: false).Write(folder.Root, authority);
@@ -117,30 +120,10 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
 
     private void AddSettings(OwnerFolder folder, int webPort)
     {
-        File.AppendAllText(Path.Combine(folder.Node, ReplicaMachine.Settings), $"\n{spec.NodeConfiguration()}");
-        var file = Path.Combine(folder.Node, AppSettings);
-        var settings = ReadSettings(file);
-        foreach (var (section, value) in ReadSettings(Path.Combine(Path.GetDirectoryName(program.FullPath)!, AppSettings)))
-        {
-            if (!OwnSections.Contains(section.Split(':')[0], StringComparer.OrdinalIgnoreCase))
-                settings[section] = value?.DeepClone();
-        }
-
+        File.AppendAllText(Path.Combine(folder.Node, ReplicaMachine.Settings), $"\n{PlainPage}\n\n{spec.NodeConfiguration()}");
+        var file = Path.Combine(folder.Node, AppSettings.FileName);
+        var settings = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
         settings["Urls"] = $"http://127.0.0.1:{webPort}";
         ConfigurationFile.Replace(file, GenesisFile.ToBytes(settings));
-    }
-
-    private static JsonObject ReadSettings(string file)
-    {
-        var syntax = new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
-        try
-        {
-            var text = File.Exists(file) ? File.ReadAllText(file) : "{}";
-            return JsonNode.Parse(text, new JsonNodeOptions { PropertyNameCaseInsensitive = true }, syntax) as JsonObject ?? [];
-        }
-        catch (JsonException problem)
-        {
-            throw ProblemException.Usage($"{file}: {problem.Message}");
-        }
     }
 }

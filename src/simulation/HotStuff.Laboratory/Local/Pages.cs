@@ -19,6 +19,22 @@ internal static class Pages
         return new Uri($"http://{(isIPv6 ? "[::1]" : "127.0.0.1")}:{replica.Ports.Http}/");
     }
 
+    /// <summary>The URL of an owner's live page; null if its settings have none, or are invalid.</summary>
+    public static Uri? AddressOf(ReplicaAddress replica, OwnerFolder owner)
+    {
+        try
+        {
+            var http = SettingsIn(Path.Combine(owner.Node, ReplicaMachine.Settings));
+            var port = http.Port == 0 ? replica.Ports.Http : http.Port;
+            return http.Enabled ? new UriBuilder(http.CertificateFile is null ? "http" : "https", replica.Host, port).Uri : null;
+        }
+        catch (HotStuffException)
+        {
+            // The program runs, so the file was edited since, or is for another release.
+            return null;
+        }
+    }
+
     /// <summary>
     /// Waits for the HTTP ports, which open after the client ports. Fails if <paramref name="problem"/> returns a reason.
     /// </summary>
@@ -41,8 +57,10 @@ internal static class Pages
         }
     }
 
-    private static HttpSettings SettingsOf(ClusterDirectory directory) =>
-        NodeSettings.From(NodeConfiguration.Load(directory.SharedSettings, Environment.GetEnvironmentVariables())).Http;
+    private static HttpSettings SettingsOf(ClusterDirectory directory) => SettingsIn(directory.SharedSettings);
+
+    private static HttpSettings SettingsIn(string? file) =>
+        NodeSettings.From(NodeConfiguration.Load(file, Environment.GetEnvironmentVariables())).Http;
 
     private static async Task<bool> ListensAsync(Uri address, CancellationToken cancellationToken)
     {
