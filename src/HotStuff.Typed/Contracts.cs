@@ -13,6 +13,14 @@ public interface ICommand : ICommand<Nothing>;
 /// <typeparam name="TAnswer">The return type of the state machine's <c>Query</c> method for it.</typeparam>
 public interface IQuery<TAnswer>;
 
+/// <summary>A command or query that names the end user for whom a member sends it.</summary>
+/// <remarks>The name is the member's word: replicas verify the member, and not its users.</remarks>
+public interface IUserRequest
+{
+    /// <summary>The user; null for none. During an HTTP request, a host with <c>AddEndUsers</c> sets it, whatever it was.</summary>
+    string? User { get; init; }
+}
+
 /// <summary>The empty response of an <see cref="ICommand"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Nothing;

@@ -13,6 +13,7 @@ namespace HotStuff.Typed;
 /// </remarks>
 public sealed class TypedClient
 {
+    internal static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(30);
     internal static readonly TimeSpan MaxPatience = TimeSpan.FromHours(1);
 
     private readonly IHotStuffClient _client;
@@ -40,9 +41,12 @@ public sealed class TypedClient
         init => field = value > TimeSpan.Zero && value <= MaxPatience
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, "The value must be positive and at most one hour.");
-    } = TimeSpan.FromSeconds(30);
+    } = DefaultPatience;
 
     internal IHotStuffClient Client => _client;
+
+    /// <summary>Returns a request with the name of the current end user.</summary>
+    internal Func<IUserRequest, IUserRequest>? WithUser { get; init; }
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
@@ -253,6 +257,8 @@ public sealed class TypedClient
     // Format 1 compares the bytes of a retry, so all clients of such a chain must write the same ones. Format 2 accepts either form.
     private byte[] CallOf(object request)
     {
+        if (WithUser is not null && request is IUserRequest ofUser)
+            request = WithUser(ofUser);
         try
         {
             var format = ClientCapabilities.Of(_client).Limits()?.TypedFormat;

@@ -75,6 +75,23 @@ internal static partial class ReplicaMessages
     [LoggerMessage(40, LogLevel.Warning, "the state machine holds something that is not replicated: {Problem}")]
     public static partial void NotReplicated(this ILogger log, string problem);
 
+    [LoggerMessage(
+        50,
+        LogLevel.Warning,
+        "all users of this web API share one set of Idempotency-Keys, so one can get another's response: "
+        + "call AddEndUsers (docs/build/users.md)")]
+    public static partial void UsersShareIds(this ILogger log);
+
+    [LoggerMessage(
+        51,
+        LogLevel.Warning,
+        "a host has only one client, so all its requests go to the chain of {Used}, and none to that of {Replaced}: "
+        + "connect to a second chain with HotStuffClient.ConnectAsync, instead of AddTypedClient or AddHotStuffClient")]
+    public static partial void ClientReplaced(this ILogger log, string used, string replaced);
+
+    [LoggerMessage(52, LogLevel.Debug, "the body of a request cannot be read")]
+    public static partial void BodyUnreadable(this ILogger log, Exception exception);
+
     [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
     public static partial void SettingIgnored(this ILogger log, string setting);
 

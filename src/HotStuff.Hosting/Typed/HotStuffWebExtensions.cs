@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -5,6 +6,7 @@ using Microsoft.AspNetCore.OpenApi;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace HotStuff.Hosting;
@@ -21,7 +23,21 @@ public static class HotStuffWebExtensions
         .Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true)
         .ConfigureHttpJsonOptions(options => TypedJson.Align(options.SerializerOptions))
         .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => TypedJson.Align(options.JsonSerializerOptions))
-        .ConfigureAll<OpenApiOptions>(options => options.AddSchemaTransformer(new ValueSchemas()));
+        .ConfigureAll<OpenApiOptions>(api => api.AddSchemaTransformer(new ValueSchemas()).AddSchemaTransformer(new RecordSchemas()));
+
+    /// <summary>
+    /// Gives each authenticated user its own <see cref="RequestId"/>s, and makes the host's <see cref="TypedClient"/> put the user's name
+    /// into each <see cref="IUserRequest"/>. It works with any authentication scheme.
+    /// </summary>
+    /// <remarks>A user's request that is first sent without this call, and retried with it, runs twice.</remarks>
+    /// <param name="services">The host's services.</param>
+    /// <param name="nameOf">
+    /// The name that all members see, or null for none. By default it is the user's id: the claim <c>sub</c> or
+    /// <see cref="ClaimTypes.NameIdentifier"/>, or else the identity's name. Request ids always use that id and its issuer.
+    /// </param>
+    public static IServiceCollection AddEndUsers(this IServiceCollection services, Func<ClaimsPrincipal, string?>? nameOf = null) =>
+        services.AddHttpContextAccessor()
+            .AddSingleton(provider => new EndUsers(provider.GetRequiredService<IHttpContextAccessor>(), nameOf));
 
     /// <summary>Returns the client's exceptions as problem details (RFC 9457), with <c>code</c> and <c>mayHaveRun</c>.</summary>
     /// <remarks>A failure after which the command may have run is never a 4xx.</remarks>
@@ -45,6 +61,11 @@ public static class HotStuffWebExtensions
             catch (BadHttpRequestException bad) when (!context.Response.HasStarted)
             {
                 await Problems.Of(bad).ExecuteAsync(context);
+            }
+            catch (Exception exception) when (!context.Response.HasStarted && UnreadableBody.ProblemOf(exception) is { } problem)
+            {
+                context.RequestServices.GetService<ILoggerFactory>()?.CreateLogger(HostedReplica.LogCategory).BodyUnreadable(exception);
+                await problem.ExecuteAsync(context);
             }
         });
     }

@@ -1,11 +1,15 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace HotStuff.Hosting;
 
 /// <summary>The header <c>Idempotency-Key</c> as a parameter of an endpoint or controller. Pass it to <c>SendAsync</c>.</summary>
-/// <param name="Value">The header without its quotes; null if it is absent or empty.</param>
+/// <param name="Value">
+/// The header without its quotes; null if it is absent or empty. With <see cref="HotStuffWebExtensions.AddEndUsers"/>, the authenticated
+/// user precedes it.
+/// </param>
 [ModelBinder<RequestIdBinder>]
 public readonly record struct RequestId(string? Value)
 {
@@ -22,7 +26,17 @@ public readonly record struct RequestId(string? Value)
         // The header's specification quotes the key, and most clients do not.
         if (key is ['"', .., '"'])
             key = Microsoft.Net.Http.Headers.HeaderUtilities.UnescapeAsQuotedString(key).ToString();
-        return new(new RequestId(key.Length > 0 ? key : null));
+        return new(new RequestId(key.Length > 0 ? Scoped(key, http) : null));
+    }
+
+    private static string Scoped(string key, HttpContext http)
+    {
+        if (!EndUsers.IsAuthenticated(http.User) || http.RequestServices is not { } services)
+            return key;
+        if (services.GetService<EndUsers>() is not null)
+            return EndUsers.Scope(http.User, key);
+        services.GetService<SharedIdWarning>()?.Log();
+        return key;
     }
 }
 

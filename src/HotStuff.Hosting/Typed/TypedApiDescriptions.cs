@@ -10,7 +10,9 @@ namespace HotStuff.Hosting;
 /// <summary>Adds the request id header and the error responses to the descriptions from which OpenAPI documents are generated.</summary>
 internal sealed class TypedApiDescriptions : IApiDescriptionProvider
 {
-    // 409 is the status of a refusal unless the application chooses another.
+    private const int DefaultResponse = 0;
+
+    // 409 is the status of a refusal, unless the application chooses another. The default response covers those.
     private static readonly int[] Errors = [400, 403, 409, 413, 500, 503];
 
     private readonly EmptyModelMetadataProvider _metadata = new();
@@ -22,9 +24,10 @@ internal sealed class TypedApiDescriptions : IApiDescriptionProvider
     {
         foreach (var route in context.Results)
         {
-            var method = (route.ActionDescriptor as ControllerActionDescriptor)?.MethodInfo
-                ?? route.ActionDescriptor.EndpointMetadata.OfType<MethodInfo>().FirstOrDefault();
-            var types = method?.GetParameters().Select(parameter => parameter.ParameterType).ToList() ?? [];
+            var action = route.ActionDescriptor as ControllerActionDescriptor;
+            var method = action?.MethodInfo ?? route.ActionDescriptor.EndpointMetadata.OfType<MethodInfo>().FirstOrDefault();
+            MethodBase?[] injected = [method, .. action?.ControllerTypeInfo.GetConstructors() ?? []];
+            var types = injected.SelectMany(one => one?.GetParameters() ?? []).Select(parameter => parameter.ParameterType).ToList();
             if (types.Contains(typeof(RequestId)))
             {
                 AddHeader(route);
@@ -33,6 +36,10 @@ internal sealed class TypedApiDescriptions : IApiDescriptionProvider
             else if (types.Contains(typeof(TypedClient)))
             {
                 AddErrors(route, Errors);
+            }
+            else if (method?.Module == typeof(TypedApiDescriptions).Module)
+            {
+                AddErrors(route, []);
             }
         }
     }
@@ -57,11 +64,16 @@ internal sealed class TypedApiDescriptions : IApiDescriptionProvider
 
     private void AddErrors(ApiDescription route, int[] statuses)
     {
-        foreach (var status in statuses.Order().Except([.. route.SupportedResponseTypes.Select(response => response.StatusCode)]))
+        var listed = route.SupportedResponseTypes.Select(response => response.StatusCode).ToList();
+        // OpenAPI assumes status 200 only for a route without any response.
+        if (listed is [])
+            route.SupportedResponseTypes.Add(new ApiResponseType { StatusCode = 200 });
+        foreach (var status in statuses.Order().Append(DefaultResponse).Except(listed))
         {
             route.SupportedResponseTypes.Add(new ApiResponseType
             {
                 StatusCode = status,
+                IsDefaultResponse = status == DefaultResponse,
                 Type = typeof(ProblemDetails),
                 ModelMetadata = _metadata.GetMetadataForType(typeof(ProblemDetails)),
                 ApiResponseFormats = [new ApiResponseFormat { MediaType = "application/problem+json" }],

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
@@ -11,6 +12,9 @@ internal sealed class ValueSchemas : IOpenApiSchemaTransformer
 {
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
+        // Client generators have no type for "number or string", and quoted numbers are only tolerated.
+        if ((schema.Type & (JsonSchemaType.Integer | JsonSchemaType.Number)) > 0 && !MayWriteText(context))
+            (schema.Type, schema.Pattern) = (schema.Type & ~JsonSchemaType.String, null);
         if (schema.Type is not null)
             return Task.CompletedTask;
         var inner = Nullable.GetUnderlyingType(context.JsonTypeInfo.Type);
@@ -19,6 +23,13 @@ internal sealed class ValueSchemas : IOpenApiSchemaTransformer
         if (inner is { IsEnum: false } && schema.Type is not null)
             schema.Type |= JsonSchemaType.Null;
         return Task.CompletedTask;
+    }
+
+    private static bool MayWriteText(OpenApiSchemaTransformerContext context)
+    {
+        var (member, options) = (context.JsonPropertyInfo, context.JsonTypeInfo.Options);
+        var declared = member is null ? null : member.NumberHandling ?? options.GetTypeInfo(member.DeclaringType).NumberHandling;
+        return (declared ?? options.NumberHandling) > JsonNumberHandling.AllowReadingFromString;
     }
 
     private static void Describe(Type type, OpenApiSchema schema)

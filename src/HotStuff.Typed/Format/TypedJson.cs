@@ -47,11 +47,12 @@ internal static class TypedJson
     }
 
     /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>
-    /// <remarks>Quoted numbers and member names in another case stay allowed: callers rely on them, and they change no value.</remarks>
+    /// <remarks>Quoted numbers, and names in another case or order, are allowed: callers rely on them, and they change no value.</remarks>
     public static void Align(JsonSerializerOptions web)
     {
         web.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
         web.AllowDuplicateProperties = false;
+        web.AllowOutOfOrderMetadataProperties = true;
         web.RespectRequiredConstructorParameters = true;
         web.RespectNullableAnnotations = true;
         web.IncludeFields = true;
@@ -64,6 +65,9 @@ internal static class TypedJson
             StructParameters.Respect(type);
             AbsentLists.ReadAsEmpty(type, staysAbsent: true);
             AbsentLists.WriteAsEmpty(type);
+            NullElements.Reject(type);
+            if (type.Kind == JsonTypeInfoKind.Object && type.Type.IsAssignableTo(typeof(IUserRequest)))
+                type.OnDeserialized += RequireNoUser;
         });
     }
 
@@ -129,6 +133,12 @@ internal static class TypedJson
 
         if (rules.FillsLists)
             AbsentLists.ReadAsEmpty(type, staysAbsent: version == Latest);
+    }
+
+    private static void RequireNoUser(object request)
+    {
+        if (request is IUserRequest { User: not null })
+            throw new JsonException("The body must not set 'user', which comes from the request's authentication.");
     }
 
     private static void RequireExact(object value, Type declared)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 
@@ -44,9 +45,9 @@ public sealed partial class WebJsonTests
     }
 
     [Theory]
-    [InlineData("/minimal", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
-    [InlineData("/controller", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
-    [InlineData("/changes", "query after, query positionEvents", "200 400 403 410")]
+    [InlineData("/minimal", "header Idempotency-Key", "200 400 403 409 413 422 500 503 default")]
+    [InlineData("/controller", "header Idempotency-Key", "200 400 403 409 413 422 500 503 default")]
+    [InlineData("/changes", "query after, query positionEvents", "200 400 403 410 default")]
     public async Task The_openapi_document_has_the_header_and_the_errors(string path, string parameter, string statuses)
     {
         await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
@@ -59,6 +60,22 @@ public sealed partial class WebJsonTests
         var booking = document.GetProperty("components").GetProperty("schemas");
         Assert.Equal("""["Small","Large"]""", JsonSerializer.Serialize(booking.GetProperty("Size").GetProperty("enum")));
         Assert.Equal("date-time", $"{booking.GetProperty("Booking").GetProperty("properties").GetProperty("at").GetProperty("format")}");
+    }
+
+    [Fact]
+    public async Task Results_and_problems_have_open_schemas_with_types_that_client_generators_know()
+    {
+        await using var host = await WebHost.StartAsync(
+            new InMemoryClient(new Old.Shop()), map: app => app.MapPost("/quotes", (Quote quote) => new Price(quote.Count, 1)));
+
+        var schemas = JsonNode.Parse(await host.Http.GetStringAsync("/openapi/v1.json"))!["components"]!["schemas"]!;
+
+        Assert.Equal(["Quote"], schemas.AsObject().Where(one => one.Value!["additionalProperties"] is JsonValue).Select(one => one.Key));
+        Assert.Equal("string boolean", $"{Of("ProblemDetails", "code")["type"]} {Of("ProblemDetails", "mayHaveRun")["type"]}");
+        Assert.Equal("integer true", $"{Of("Price", "cents")["type"]} {Of("Quote", "user")["readOnly"]}");
+        Assert.Contains("string", $"{Of("Price", "serial")["type"]}", StringComparison.Ordinal);
+
+        JsonNode Of(string type, string property) => schemas[type]!["properties"]![property]!;
     }
 
     [Fact]
@@ -105,6 +122,10 @@ public sealed partial class WebJsonTests
         using var response = await host.Http.PostAsync(new Uri(route, UriKind.Relative), content);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
+
+    private sealed record Quote(int Count, string? User = null) : ICommand<Price>, IUserRequest;
+
+    private sealed record Price(long Cents, [property: JsonNumberHandling(JsonNumberHandling.WriteAsString)] long Serial);
 
     private sealed record LineClass(
         string Item, [property: JsonPropertyName("price")] long Cents, string? Note, int Count = 1, Old.Size? Size = Old.Size.Large, bool IsGift = false);

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using System.Net.Http.Headers;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed class UnreadableBodyTests
+{
+    private const string Valid = """{"tender":{"number":"4","type":"card"},"items":["tea"],"tags":{"a":["b"]},"notes":[null]}""";
+
+    [Theory]
+    [InlineData("/baskets")]
+    [InlineData("/basket-controller")]
+    public async Task Keys_may_have_any_order_and_no_body_causes_a_server_error(string route)
+    {
+        await using var host = await StartAsync();
+        (string Right, string Wrong)[] mistakes =
+        [
+            (",\"type\":\"card\"", ""), ("\"card\"", "\"cash\""), ("\"card\"", "null"), ("\"card\"", "1e99"), ("\"4\"", "\"\""),
+            ("\"tea\"", "null"), ("\"b\"", "null"), ("[\"b\"]", "null"), ("tea", @"\ud800"), ("items", @"\ud800"), ("number", "$ref"),
+            (Valid, "null"), (Valid, new string('[', 1000)),
+        ];
+
+        Assert.Equal(200, await PostAsync(host, route, Valid));
+        foreach (var (right, wrong) in mistakes)
+            Assert.Equal((right, wrong, 400), (right, wrong, await PostAsync(host, route, Valid.Replace(right, wrong, StringComparison.Ordinal))));
+        Assert.InRange(await PostAsync(host, route, Valid, charset: "none"), 400, 415);
+    }
+
+    [Fact]
+    public async Task The_same_exception_from_a_route_stays_a_server_error()
+    {
+        await using var host = await StartAsync();
+
+        Assert.Equal(500, await PostAsync(host, "/broken", Valid));
+    }
+
+    private static Task<WebHost> StartAsync() => WebHost.StartAsync(new InMemoryClient(new Old.Shop()), map: app =>
+    {
+        app.MapPost("/baskets", (WebBasket basket) => basket);
+        app.MapPost("/broken", (WebBasket basket) => basket with { Tender = new WebCard("") });
+    });
+
+    private static async Task<int> PostAsync(WebHost host, string route, string json, string charset = "utf-8")
+    {
+        using var content = new StringContent(json, new MediaTypeHeaderValue("application/json", charset));
+        using var response = await host.Http.PostAsync(new Uri(route, UriKind.Relative), content);
+        return (int)response.StatusCode;
+    }
+}
+
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
+[JsonDerivedType(typeof(WebCard), "card")]
+public abstract record WebTender;
+
+public sealed record WebCard(string Number) : WebTender
+{
+    public string Number { get; } = Number.Length > 0 ? Number : throw new ArgumentException("It is empty.", nameof(Number));
+}
+
+public sealed record WebBasket(WebTender Tender, ImmutableArray<string> Items, ImmutableSortedDictionary<string, string[]> Tags, string?[] Notes);
+
+[ApiController]
+[Route("basket-controller")]
+public sealed class BasketController : ControllerBase
+{
+    [HttpPost]
+    public WebBasket Post(WebBasket basket) => basket;
+}
