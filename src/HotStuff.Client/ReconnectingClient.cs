@@ -25,6 +25,9 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     /// </summary>
     internal Func<Genesis?> RecentGenesis { get; init; } = () => null;
 
+    /// <summary>What the host knows about a failure to connect; null if nothing.</summary>
+    internal Func<string?> WhyUnreachable { get; init; } = () => null;
+
     /// <inheritdoc/>
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -143,6 +146,10 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
             _closed.Token.ThrowIfCancellationRequested();
             return _client ??= await HotStuffClient.ConnectAsync(
                 options with { Genesis = RecentGenesis() ?? options.Genesis }, _closed.Token);
+        }
+        catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.NoQuorumReachable && WhyUnreachable() is { } cause)
+        {
+            throw new HotStuffClientException(failure.Reason, $"{failure.Message}; {cause}", failure);
         }
         catch (OperationCanceledException exception) when (_closed.IsCancellationRequested)
         {

@@ -25,7 +25,8 @@ public static class DevelopmentChain
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(stateMachine);
         string[] chosen = [nameof(HotStuffReplicaOptions.GenesisFile), nameof(HotStuffReplicaOptions.ConfigFile)];
-        if (builder.Configuration.GetSection("HotStuff").GetChildren().Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
+        var settings = builder.Configuration.GetSection("HotStuff").GetChildren();
+        if (DocumentHost.IsAsked || settings.Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
             return;
 
         var files = new Files(builder.Environment.ContentRootPath);

@@ -15,6 +15,9 @@ namespace HotStuff.Hosting;
 /// <summary>Adds a replica or client to a .NET host.</summary>
 public static class HotStuffServiceCollectionExtensions
 {
+    private const string NotStarted = "this host's replica has not started: send from a BackgroundService, or from a hosted service "
+        + "that is added after the replica, or write initial rows in Begin";
+
     /// <summary>Runs a replica for the host's lifetime. It serves clients once the host has started.</summary>
     /// <remarks>
     /// An invalid setting fails startup with a <see cref="HotStuffException"/>, and exit code 2 if uncaught. A later replica failure stops
@@ -38,7 +41,8 @@ public static class HotStuffServiceCollectionExtensions
         AddConfiguration(services);
         services.AddOptions<HotStuffClientOptions>()
             .Configure<IConfiguration>((options, configuration) => ClientSection.Read(configuration, options))
-            .Configure(configure ?? (_ => { }));
+            .Configure(configure ?? (_ => { }))
+            .Configure(options => options.IntendedChains.Add(options.GenesisFile));
         services.TryAddSingleton<ClientConfiguration>();
         services.TryAddSingleton<IHotStuffClient>(provider =>
         {
@@ -48,6 +52,7 @@ public static class HotStuffServiceCollectionExtensions
             return new ReconnectingClient(provider.GetRequiredService<ClientConfiguration>().Read())
             {
                 RecentGenesis = () => (replica?.Replica?.Node as IEpochNode)?.RecentGenesis,
+                WhyUnreachable = () => replica is { Replica: null } ? NotStarted : null,
             };
         });
         AddClientHealth(services);
@@ -63,13 +68,12 @@ public static class HotStuffServiceCollectionExtensions
     /// <summary>Adds a singleton <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>.</summary>
     public static IServiceCollection AddTypedClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
-        services.AddHotStuffClient(configure).TryAddSingleton(provider =>
+        services.AddHotStuffClient(configure).TryAddSingleton(provider => new TypedClient(provider.GetRequiredService<IHotStuffClient>())
         {
-            var client = provider.GetRequiredService<IHotStuffClient>();
-            return provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience is { } patience
-                ? new TypedClient(client) { Patience = patience }
-                : new TypedClient(client);
+            Patience = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience ?? TypedClient.DefaultPatience,
+            WithUser = provider.GetService<EndUsers>() is { } users ? users.WithUser : null,
         });
+        services.TryAddSingleton<SharedIdWarning>();
         services.TryAddEnumerable(ServiceDescriptor.Transient<IApiDescriptionProvider, TypedApiDescriptions>());
         return services;
     }
@@ -90,7 +94,8 @@ public static class HotStuffServiceCollectionExtensions
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService>());
     }
 
-    internal static IServiceCollection AddTicker(this IServiceCollection services) => services.AddTypedClient().AddHostedService<Ticker>();
+    internal static IServiceCollection AddTicker(this IServiceCollection services) =>
+        services.AddTypedClient(options => options.IntendedChains.Add(null)).AddHostedService<Ticker>();
 
     private static void AddClientHealth(IServiceCollection services)
     {
@@ -111,7 +116,9 @@ public static class HotStuffServiceCollectionExtensions
     {
         if (services.Any(service => service.ServiceType == typeof(ReplicaConfiguration)))
             return;
+        PublishedFiles.AddIfAsked(services);
         OfflineHost.AddIfAsked(services);
+        DocumentHost.AddIfAsked(services);
         services.AddOptions();
         services.AddSingleton<ReplicaConfiguration>();
         services.AddSingleton<StartFailure>();

@@ -17,7 +17,8 @@ internal sealed class ReplicaService(
     LogLevelOverride filters,
     StartFailure failure,
     IHostApplicationLifetime host,
-    IServiceProvider application)
+    IServiceProvider application,
+    NoReplica? noReplica = null)
     : IHostedService, IAsyncDisposable, IDisposable
 {
     private const int ExitCodeOfFailure = 1;
@@ -54,13 +55,15 @@ internal sealed class ReplicaService(
             return (!stopped.IsCompleted, readiness);
         }
 
-        return (false, new Readiness($"the replica is not running"));
+        return noReplica is null ? (false, new Readiness($"the replica is not running")) : (true, Readiness.Ready);
     }
 
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
+        if (noReplica is not null)
+            return;
         _hangup ??= Hangup.IgnoreWithoutTerminal();
         _ = host.ApplicationStopping.Register(() =>
         {

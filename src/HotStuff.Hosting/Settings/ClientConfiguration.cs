@@ -38,8 +38,10 @@ internal sealed class ClientConfiguration(
             throw new SettingsException($"{ClientSection.Name}:{nameof(given.Patience)} is {given.Patience}; allowed: above 0, up to 1 h");
         if (given.MaxStreams < 1)
             throw new SettingsException($"{ClientSection.Name}:{nameof(given.MaxStreams)} is {given.MaxStreams}; allowed: 1 or more");
-        var genesisFile = given.GenesisFile is { } file ? Path.Combine(environment.ContentRootPath, file) : replica.Read().GenesisFile;
+        var genesisFile = PathOf(given.GenesisFile);
         var defaults = new ClientOptions { Genesis = Genesis.Load(genesisFile) };
+        foreach (var replaced in given.IntendedChains.Where(file => file != given.GenesisFile && IsOtherChain(file, defaults.Genesis)))
+            log.ClientReplaced(genesisFile, PathOf(replaced));
         var read = defaults with
         {
             EpochFile = given.EpochFile is { } epoch ? Path.Combine(environment.ContentRootPath, epoch) : null,
@@ -54,6 +56,23 @@ internal sealed class ClientConfiguration(
             HistoryChanged = epoch => log.HistoryChanged(epoch.Number),
         };
         return read.Problem() is { } wrong ? throw new SettingsException($"{ClientSection.Name}:{wrong}") : read;
+    }
+
+    private string PathOf(string? genesisFile) =>
+        genesisFile is null ? replica.Read().GenesisFile : Path.Combine(environment.ContentRootPath, genesisFile);
+
+    private bool IsOtherChain(string? genesisFile, Genesis used)
+    {
+        try
+        {
+            // The replica still has to read a pipe.
+            return PathOf(genesisFile) is var path && !ConfigurationFile.IsPipe(path) && Genesis.Load(path).ChainId != used.ChainId;
+        }
+        catch (HotStuffException)
+        {
+            // A later registration may just supply the file that an earlier one lacks.
+            return false;
+        }
     }
 
     private ClientCredentials? CredentialsOf(HotStuffClientOptions given) => (given.ClientKeyFile, given.GrantFile) switch

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Typed;
 using Microsoft.Extensions.Hosting;
@@ -25,7 +26,11 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
     }
 
     // A node that does not vote may lag for long, and would keep submitting commands for timers that have fired.
-    private ReplicaNode? Validator => service.Replica?.Node is { } node && node.Configuration.Committee.Contains(node.Self) ? node : null;
+    private ReplicaNode? Validator =>
+        service.Replica?.Node is { } node && node.Configuration.Committee.Contains(node.Self) && !IsOfOtherChain(node) ? node : null;
+
+    private bool IsOfOtherChain(ReplicaNode node) =>
+        ClientCapabilities.Of(client.Client).Reconnecting is { Options.Genesis: var genesis } && genesis.ChainId != node.Genesis.ChainId;
 
     private bool IsDue(DateTimeOffset now) =>
         Validator is { } node && service.Typed is { } machine && machine.Due.NeedsTick(now, node.Configuration.StateMachineVersion);
