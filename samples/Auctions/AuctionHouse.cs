@@ -2,8 +2,9 @@ using HotStuff.Typed;
 
 namespace Auctions;
 
-public sealed record OpenLot(string Item, long LeastCents, int Seconds) : ICommand<Lot>;
-public sealed record PlaceBid(Guid Lot, string Bidder, long Cents) : ICommand<Lot>;
+// The host sets User to the authenticated user, if there is one. It is the word of the member that sends the command.
+public sealed record OpenLot(string Item, long LeastCents, int Seconds, string? User = null) : ICommand<Lot>, IUserRequest;
+public sealed record PlaceBid(Guid Lot, string Bidder, long Cents, string? User = null) : ICommand<Lot>, IUserRequest;
 public sealed record CloseLot(Guid Lot) : ICommand<Lot>;
 public sealed record GetLot(Guid Lot) : IQuery<Lot>;
 

@@ -11,18 +11,35 @@ if (builder.Environment.IsDevelopment())
 
 // A command has at most 64 KiB, so a much larger body is not worth parsing.
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 512 * 1024);
-builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson();
+builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson().AddEndUsers();
 builder.Services.AddProblemDetails().AddOpenApi();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
+#if jwt
+
+// Every route needs a token, unless it allows anonymous callers. The section Authentication:Schemes:Bearer names the issuer.
+builder.Services.AddAuthentication().AddJwtBearer();
+builder.Services.AddAuthorizationBuilder().AddFallbackPolicy("user", policy => policy.RequireAuthenticatedUser());
+#endif
 
 var app = builder.Build();
 app.UseStatusCodePages();
+#if jwt
+app.UseAuthentication();
+app.UseAuthorization();
+#endif
 app.UseRefusals<Problem>(problem => problem switch { Problem.Invalid => 400, Problem.NoSuchLot => 404, _ => 409 });
 app.MapPost("/lots", (OpenLot open, RequestId id, TypedClient house) => house.SendAsync(open, id));
 app.MapPost("/bids", (PlaceBid bid, RequestId id, TypedClient house) => house.SendAsync(bid, id));
 app.MapGet("/lots/{lot:guid}", (Guid lot, TypedClient house) => house.ReadAsync(new GetLot(lot)));
 app.MapGet("/owners", (TypedClient house) => house.GetOwnersAsync());
+#if jwt
+// The feed has the commands and rows of all users.
+app.MapChanges("/changes").RequireAuthorization(policy => policy.RequireRole("auditor"));
+app.MapHealthChecks("/health").AllowAnonymous();
+app.MapOpenApi().AllowAnonymous();
+#else
 app.MapChanges("/changes");
 app.MapHealthChecks("/health");
 app.MapOpenApi();
+#endif
 await app.RunAsync();

@@ -177,17 +177,24 @@ public sealed partial class PackageTests(PackageFolder folder)
         folder.Read("HotStuff.Templates", "content/Service/Dockerfile"));
 
     [Fact]
-    public async Task A_service_made_from_the_template_builds_and_has_the_analyzer()
+    public async Task A_service_with_users_has_the_analyzer_and_a_document_and_passes_its_tests_in_a_deterministic_build()
     {
         var shell = folder.Shell();
         var hive = await InstallTemplatesAsync("service");
-        await shell.RunAsync("dotnet", ["new", "hotstuff-service", "-o", "Acme.Sales", .. hive]);
+        await shell.RunAsync("dotnet", ["new", "hotstuff-service", "--jwt", "-o", "Acme.Sales", .. hive]);
+        await shell.RunAsync("dotnet", "add", "Acme.Sales/Acme.Sales", "package", "Microsoft.Extensions.ApiDescription.Server", "--version", "10.0.15", "--no-restore");
+        // Stands for a Git checkout, whose path the compiler replaces.
+        await File.WriteAllTextAsync(
+            $"{folder.UserFolder}/Acme.Sales/Directory.Build.props", """<Project><ItemGroup><SourceRoot Include="$(MSBuildThisFileDirectory)" /></ItemGroup></Project>""");
         await File.AppendAllTextAsync(
             Path.Combine(folder.UserFolder, "Acme.Sales/Acme.Sales/AuctionHouse.cs"),
             "public sealed class Careless : TypedStateMachine { public Guid Id() => Guid.NewGuid(); }");
 
-        var output = await shell.RunAsync("dotnet", "build", "Acme.Sales");
+        var output = await shell.RunAsync("dotnet", "test", "Acme.Sales", "-p:ContinuousIntegrationBuild=true", "--filter", "JwtApiTests|Released_versions");
 
+        Assert.Matches("Failed: +0, Passed: +3,", output);
+        Assert.Contains("Idempotency-Key", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Acme.Sales/obj/Acme.Sales.json"), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles($"{folder.UserFolder}/Acme.Sales", "genesis.json", SearchOption.AllDirectories));
         Assert.Contains("Acme.Sales.Tests.dll", output, StringComparison.Ordinal);
         Assert.Contains("warning HS0002", output, StringComparison.Ordinal);
         var exempt = await shell.RunAsync("dotnet", "msbuild", "Acme.Sales/Acme.Sales", "-getProperty:MSBuildWarningsNotAsErrors");
