@@ -43,8 +43,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
         _epochOperations = new EpochOperations(
-            settings, genesis, opened.Self, opened.Epochs, opened.Signer, opened.System, () => _actors.LatestPeers);
-        opened.Epochs.KeyFilesChanged = (line, isProblem) =>
+            settings, opened.Self, opened.Epochs, opened.Signer, opened.System, () => _actors.LatestPeers);
+        opened.Epochs.Keys.KeyFilesChanged = (line, isProblem) =>
             Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
         if (opened.Signer is { } signer)
             SignerLog.Attach(signer, Log);
@@ -63,7 +63,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     public Genesis Genesis { get; }
 
     /// <inheritdoc/>
-    public EpochConfiguration Configuration => _opened.Epochs.Current;
+    public EpochConfiguration Configuration => _opened.Epochs.Now.Current;
 
     /// <inheritdoc/>
     public Validator Description => _opened.Epochs.Self;
@@ -107,9 +107,9 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     IReadOnlyList<UnverifiedMember> IEpochNode.Founders => Genesis.Founders;
 
-    Genesis IEpochNode.RecentGenesis => _opened.Epochs.Known.AddTo(Genesis);
+    Genesis IEpochNode.RecentGenesis => _opened.Epochs.Now.RecentGenesis;
 
-    bool IEpochNode.IsRemoved => _opened.Epochs.IsRemoved;
+    bool IEpochNode.IsRemoved => _opened.Epochs.Now.HasRemoved(Self);
 
     Validator IEpochNode.Locate(Validator validator) =>
         validator.Replica == Self ? Description : _opened.Epochs.Addresses.Present(validator);
@@ -140,7 +140,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
     internal bool WouldMoveToDisk(IStateMachine machine) =>
-        !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs, machine).State.IsOnDisk;
+        !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, machine).State.IsOnDisk;
 
     /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
     internal static async Task<ReplicaNode> StartCheckedAsync(
@@ -156,7 +156,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         CancellationToken cancellation)
     {
         var opened = await NodeStartup.OpenAsync(environment, settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
-        var node = new ReplicaNode(NodeStartup.PlaceState(settings, opened.Epochs, stateMachine), genesis, opened, loggers);
+        var node = new ReplicaNode(NodeStartup.PlaceState(settings, opened.Epochs.Now, stateMachine), genesis, opened, loggers);
         try
         {
             await node.StartPartsAsync(stateMachine, misbehave, cancellation);
@@ -231,7 +231,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         try
         {
             _actors.Start(stateMachine, misbehave, inquiry => _status.DescribeToClient(this, inquiry), _shutdown.Begin);
-            var discovery = new PeerDiscovery(_settings, Genesis, _opened, _actors.Consensus);
+            var discovery = new PeerDiscovery(_settings, _opened, _actors.Consensus);
             await _clientPort.OpenAsync(_actors, _epochOperations, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
             background.Start(stopping => _epochOperations.ExpireDraftsAsync(_actors.Consensus, stopping));

@@ -13,6 +13,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
 
     internal static readonly Mutant[] Mutants =
     [
+        .. MembershipMutants.All,
         new(
             "the signatures of an epoch that has ended prove a checkpoint",
             [
@@ -73,7 +74,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "the notice of an invited key outlasts that key",
             [
                 OneApprovalInvites,
-                new("src/HotStuff.Cluster/Members/Epochs/NodeEpochs.cs", "Number - 1))];", "Number - 1)), Known.Next];"),
+                new("src/HotStuff.Cluster/Members/Epochs/Membership.cs", "Before(chain.Latest)];", "Before(chain.Latest), Next];"),
                 new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
@@ -81,14 +82,14 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "a removed validator still gets the proposals",
             "src/HotStuff.Cluster/Actors/Consensus/PersistAndSend/EffectInterpreter.cs",
-            " && !setup.IsRemoved(link.Address.Replica)",
+            " && !known.HasRemoved(link.Address.Replica)",
             "",
             ["member: removal"],
             ["CutOff"]) { FirstSeed = 109 },
         new(
             "any process at a new validator's address lets its epoch begin",
             "src/HotStuff.Cluster/Members/Epochs/EpochOperations.cs",
-            "is { IsUp: true, Identity: { } proof } && epochs.KeyOf(proof) == joining.IdentityKey",
+            "is { IsUp: true, Identity: { } proof } && epochs.Known.Authenticate(proof)?.PublicKey == joining.IdentityKey",
             "is not null",
             ["nodes: liars,reconfigure"],
             ["Recovers"]) { FirstSeed = 14 },

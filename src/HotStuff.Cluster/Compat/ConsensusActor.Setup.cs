@@ -51,6 +51,7 @@ public sealed partial class ConsensusActor
         {
             Replica = Replica,
             Verifier = Verifier,
+            Membership = new FixedMembership(Replica.Limits),
             Epochs = new SingleEpoch(Verifier),
             Driver = default,
             Store = Store,

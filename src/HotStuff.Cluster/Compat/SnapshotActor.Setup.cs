@@ -33,7 +33,7 @@ public sealed partial class SnapshotActor
             Committee = Committee,
             Signer = Signer,
             Verifier = Verifier,
-            LimitsIn = _ => Limits,
+            Membership = new FixedMembership(Limits),
             Store = Store,
             Backend = HeapState.Unused,
             Served = null,

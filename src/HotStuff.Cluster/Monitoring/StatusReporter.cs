@@ -73,7 +73,7 @@ internal sealed class StatusReporter(
             HistoryUsage = actors.Accounts.History.Ledger?.Usage(opened.Runtime.Time.GetUtcNow()),
             Responses = inquiry.Responses,
         };
-        var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
+        var bound = CommitWatch.Bound(opened.Epochs.Now.Current.Committee, settings.Pacemaker);
         var awaited = report.Protocol?.UnfinishedChange ?? report.Protocol?.OldestPending;
         return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, awaited, bound) };
     }
@@ -83,7 +83,8 @@ internal sealed class StatusReporter(
         var evidence = opened.Store.Evidence;
         var checkpoint = opened.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null);
         var usage = opened.Environment.MeasureProcess();
-        var committee = opened.Epochs.Current.Committee;
+        var known = opened.Epochs.Now;
+        var committee = known.Current.Committee;
         return new NodeStatus
         {
             Replica = opened.Self,
@@ -112,7 +113,7 @@ internal sealed class StatusReporter(
             Blocks = actors.Counters.BlocksCommitted,
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,
-            PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? opened.Epochs.Known.NextAsJson : null,
+            PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? known.NextAsJson : null,
             Uptime = opened.Runtime.Time.GetElapsedTime(_started),
             CpuSeconds = usage.Cpu.TotalSeconds,
             RssBytes = usage.ResidentBytes,

@@ -43,19 +43,19 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             ReadIndex = actors.ReadIndex,
             Subscribed = subscriber => actors.Gateway.Tell(subscriber, sender: null),
             Traces = actors.ClientTraces,
-            Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
+            Tls = new ClientTls(epochs.Keys.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = epochs.Addresses,
             // An observer's key reads only from that observer, so that it cannot exceed the observers' share of a validator.
             Backups = new BackupReaders(
-                () => settings.BackupKeys.Concat(epochs.BackupKeys),
-                () => settings.BackupKeys.Append(epochs.LatestOwnKey),
+                () => settings.BackupKeys.Concat(epochs.Now.BackupKeys),
+                () => settings.BackupKeys.Append(epochs.Now.LatestOwnKey),
                 actors.Backups),
             Warn = text => opened.System.Log.Warning("{0}", text),
-            Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, next => drafts.Propose(next, actors.Consensus))
+            Epochs = new ClientEpochs(() => epochs.Now.Current, () => epochs.Known.Chain, next => drafts.Propose(next, actors.Consensus))
             {
                 History = () => epochs.Known.Chain,
-                Largest = () => epochs.Known.Largest,
-                Restored = epochs.Restored,
+                Largest = () => epochs.Now.Totals.Largest,
+                Restored = epochs.Now.Restored,
                 Withdraw = encoded => drafts.Withdraw(encoded, actors.Consensus),
             },
         };

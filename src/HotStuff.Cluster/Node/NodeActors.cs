@@ -21,7 +21,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private readonly IReplicaStore _store = opened.Store;
     private readonly NodeEpochs _epochs = opened.Epochs;
     private readonly ExecutedHeight _executed = new();
-    private readonly ServedCheckpoints _served = new(opened.Runtime.Time) { Observers = opened.Epochs.Known.Observers };
+    private readonly ServedCheckpoints _served = new(opened.Runtime.Time) { Observers = () => opened.Epochs.Now.Observers };
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
     private HangFiles? _hangFiles;
@@ -72,7 +72,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     public void Start(
         IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave, Func<StatusInquiry, NodeStatus> describe, Action<string> failed)
     {
-        var (current, replica) = _epochs.Begin();
+        var (current, replica) = _epochs.Factory.Create(_epochs.Now.Current.Epoch, _store.WasStoppedCleanly, isStart: true);
         if (_epochs.ClientKeys is { } clientKeys)
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
         var state = CreateState(stateMachine);
@@ -107,7 +107,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Replica = replica,
             Verifier = current.Verifier,
             Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs, checksums]),
-            IsRemoved = _epochs.Known.HasRemoved,
+            Membership = _epochs.Known,
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
             Backend = _backend,
@@ -156,7 +156,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private ReplicatedState CreateState(IStateMachine stateMachine) =>
         new(stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
         {
-            VersionIn = _epochs.VersionIn,
+            VersionIn = epoch => _epochs.Known.Chain.Find(epoch)?.StateMachineVersion ?? 1,
             LimitsIn = _epochs.Known.LimitsIn,
             Inspector = { Names = () => _epochs.Known.Names },
             Clock = Time,
@@ -180,7 +180,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return new StoredState(new StoredState.Setup(state, genesis.ChainId, _store, disk, settings.State.IsOnDisk)
         {
             Runtime = opened.Runtime,
-            HasPeers = _epochs.HasPeers,
+            HasPeers = _epochs.Now.HasPeers,
             SnapshotDamaged = WarnOfDamage,
             Passes = settings.State.Passes ?? (_ => { }),
             BatchCommands = settings.State.BatchCommands,
@@ -237,15 +237,15 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             current.Committee,
             current.Signer,
             VerifyHandshake,
-            _epochs.Peers,
+            _epochs.PeersIn(_epochs.Now),
             address => ConsensusSystem.Resolve(_system, address),
             _store,
             Links)
         {
             IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
-            HasOldKey = _epochs.HasOldKey,
+            HasOldKey = peer => _epochs.Now.Renewing.Contains(peer),
             Published = snapshot => _latestPeers = snapshot,
-            Observers = _epochs.Known.Observers,
+            Observers = () => _epochs.Now.Observers,
             Features = LinkFeatures.Fragments | LinkFeatures.Checksums
                 | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
         });
@@ -261,14 +261,12 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Committee = current.Committee,
             Signer = current.Signer,
             Verifier = current.Verifier,
-            History = () => _epochs.Known.Chain.History,
-            LimitsIn = _epochs.Known.LimitsIn,
+            Membership = _epochs.Known,
             Store = _store,
             Backend = _backend,
             Served = _served,
             Archive = archive,
             Checksums = Checksums,
-            IsRemoved = _epochs.Known.HasRemoved,
             Peers = peers,
         });
         return StartWatched("snapshots", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
@@ -295,7 +293,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Checksums = Checksums,
             Store = _store,
             StoreKeepsBlocks = settings.Durability != Durability.Memory,
-            HasPeers = _epochs.HasPeers,
+            HasPeers = _epochs.Now.HasPeers,
             Gateway = gateway,
             Snapshots = snapshots,
             Counters = Counters,
@@ -330,13 +328,10 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Self = opened.Self,
             Chain = genesis.ChainId,
             Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
-            History = () => _epochs.Known.Chain.History,
-            LimitsIn = _epochs.Known.LimitsIn,
+            Membership = _epochs.Known,
             Store = _store,
             Backend = _backend,
             Served = _served,
-            Observers = _epochs.Known.Observers,
-            LastHeightOf = _epochs.Known.LastHeightOf,
             Peers = peers,
             Counters = Counters,
         });
@@ -345,16 +340,14 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private IActorRef StartChecksums(CurrentEpoch current, IActorRef peers)
     {
-        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers)
-        {
-            IsRemoved = _epochs.Known.HasRemoved,
-        });
+        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers, _epochs.Known));
         return StartWatched("checksums", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
     }
 
     private IActorRef StartCrypto(CurrentEpoch current, IActorRef peers, IActorRef sync, IActorRef snapshots, IActorRef checksums)
     {
-        var decoder = new WireDecoder(genesis.ChainId, _epochs.Known.MaySpeak, _epochs.Known.LimitsIn, genesis.Limits.Largest);
+        var decoder = new WireDecoder(
+            genesis.ChainId, replica => _epochs.Now.Table.MaySpeak(replica), _epochs.Known.LimitsIn, genesis.Limits.Largest);
         var props = CryptoActor.Props(new CryptoActor.Setup(decoder, current.Verifier, peers, sync, snapshots, Counters)
         {
             Epoch = current.Committee.Epoch,
@@ -373,7 +366,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Warn = line => opened.System.Log.Error("{0}", line),
             Note = line => opened.System.Log.Warning("{0}", line),
-            Expected = _epochs.ExpectedCommittee,
+            Expected = _epochs.Now.Prepared?.Committee,
             Owners = () => NodeOwners.Of(_system),
         };
     }
@@ -383,8 +376,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// </summary>
     private bool VerifyHandshake(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
-        var isValid = _epochs.VerifyPeer(replica, message, signature);
-        if (isValid && _epochs.Peers.FirstOrDefault(known => known.Replica == replica) is { } peer)
+        var isValid = _epochs.Known.VerifyPeer(replica, message, signature);
+        if (isValid && _epochs.PeersIn(_epochs.Now).FirstOrDefault(known => known.Replica == replica) is { } peer)
             ConsensusSystem.Reconsider(_system, peer);
         return isValid;
     }

@@ -41,7 +41,7 @@ internal static class NodeStartup
             var unnamed = NameDirectory(machineFile, stateMachine, known.Chain.Latest.Limits, settings);
             store = environment.OpenArchive(settings, genesis, store, known) ?? store;
             StoredHistory.Reconcile(store, known.Chain);
-            var epochs = NodeEpochs.Open(
+            var epochs = new NodeEpochs(
                 settings, genesis, signer, store, known, next?.Configuration, stateMachine.LatestVersion, environment.Runtime, name);
             RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(epochs.Self));
             checkPorts(epochs.Self.Address);
@@ -50,12 +50,12 @@ internal static class NodeStartup
                 ? await WarmUp.RunAsync(settings, genesis, cancellation)
                 : null;
             await epochs.LookAheadAsync(
-                () => PeerDiscovery.AskEpochsAsync(settings, epochs.Known.AddTo(genesis), environment.Runtime, cancellation));
+                () => PeerDiscovery.AskEpochsAsync(settings, known.Now.RecentGenesis, environment.Runtime, cancellation));
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
             LogSettings(system, settings, transport);
             var host = settings.Consensus.BindHost ?? epochs.Self.Address.Host;
             PortLog.Write(system.Log, "replicas", "hotstuff.consensus.bind-host", host, BoundAddresses.Of(system).EndPoints);
-            NodeOwners.Set(system, genesis.NamesIn(epochs.Current));
+            NodeOwners.Set(system, genesis.NamesIn(known.Now.Current));
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
             return new OpenedNode(signer.Replica, store, epochs, system, recorder) { Unnamed = unnamed };
@@ -69,10 +69,10 @@ internal static class NodeStartup
     }
 
     /// <summary>Puts a typed state on disk if the chain has a response quota, with which one member could fill the memory.</summary>
-    public static NodeSettings PlaceState(NodeSettings settings, NodeEpochs epochs, IStateMachine stateMachine) =>
+    public static NodeSettings PlaceState(NodeSettings settings, Membership known, IStateMachine stateMachine) =>
         settings is { State.FollowsChain: true, Durability: not Durability.Memory }
         && stateMachine is IStoredMachine { StoresResponses: true }
-        && epochs.HasResponseQuota
+        && (known.Latest.Limits.ResponseQuota ?? known.Prepared?.Limits.ResponseQuota) is not null
             ? settings with { State = settings.State with { IsOnDisk = true } }
             : settings;
 
@@ -127,15 +127,15 @@ internal static class NodeStartup
             environment,
             settings,
             NodeEpochs.PeerAddressOf(epochs.Self),
-            epochs.Peers,
+            epochs.PeersIn(epochs.Now),
             genesis.Limits.Largest,
-            () => epochs.MaxFrameBytes,
+            () => epochs.Now.MaxFrameBytes,
             replicaAt => new ReplicaSecurity(
-                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.VerifyPeer, replicaAt, environment.Runtime.Time)
+                settings.Tls, genesis.ChainId, epochs.Keys.Certificate, epochs.Known.VerifyPeer, replicaAt, environment.Runtime.Time)
             {
                 MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
             },
             loggers,
-            epochs.Known.Observers,
-            epochs.KeyOf);
+            () => epochs.Now.Observers,
+            proof => epochs.Known.Authenticate(proof)?.PublicKey);
 }

@@ -19,5 +19,5 @@ internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpoch
     public ArchivedStore? Archive => Store as ArchivedStore;
 
     /// <summary>The link to the signer process; null if the node has its keys.</summary>
-    public SignerLink? Signer { get; } = (Epochs.Signer as RemoteSigner)?.Link;
+    public SignerLink? Signer { get; } = (Epochs.Keys.Signer as RemoteSigner)?.Link;
 }

@@ -28,7 +28,7 @@ internal static class NodeHunts
 
     public static IReadOnlyDictionary<string, Action> Searches { get; } = Faults
         .Select(faults => KeyValuePair.Create<string, Action>($"nodes: {faults}", () => Search(faults)))
-        .Concat(Members).ToDictionary(StringComparer.Ordinal);
+        .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
 
     private static bool Has(NodePlan plan, string kind) => plan.Faults.Any(fault => fault.Kind == kind);
 

@@ -19,8 +19,7 @@ internal sealed record ConsensusSetup
     /// <summary>Handles epoch changes.</summary>
     public required IReplicaEpochs Epochs { get; init; }
 
-    /// <summary>The nodes that get no more messages of the protocol.</summary>
-    public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
+    public required IMembershipSource Membership { get; init; }
 
     public required DriverSettings Driver { get; init; }
 

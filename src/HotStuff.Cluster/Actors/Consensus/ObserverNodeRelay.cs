@@ -20,7 +20,8 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
         switch (message)
         {
             case Relay relay:
-                var observers = _peers.ConnectedObservers.Where(link => !relay.IsRemoved(link.Address.Replica));
+                var known = relay.Membership.Now;
+                var observers = _peers.ConnectedObservers.Where(link => !known.HasRemoved(link.Address.Replica));
                 EffectInterpreter.SendToEach(observers, relay.Message);
                 break;
             case PeersChanged changed:
@@ -34,7 +35,7 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
 
     /// <summary>A broadcast. It counts as peer traffic, so that the mailbox bounds it.</summary>
     /// <remarks>The link of a removed observer ends only after the next epoch has begun.</remarks>
-    internal sealed record Relay(ConsensusMessage Message, Func<ReplicaId, bool> IsRemoved) : IPeerTraffic
+    internal sealed record Relay(ConsensusMessage Message, IMembershipSource Membership) : IPeerTraffic
     {
         public int Size => (Message as Proposal)?.Block.Size ?? 0;
     }

@@ -18,7 +18,7 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
 
     public EpochConfiguration Current => current();
 
-    /// <inheritdoc cref="NodeEpochs.Restored"/>
+    /// <inheritdoc cref="Membership.Restored"/>
     public Epoch? Restored { get; init; }
 
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
@@ -53,14 +53,15 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
             return "it is not a valid proposal for an epoch";
-        var expected = Current.Epoch.Next;
+        var epoch = Current;
+        var expected = epoch.Epoch.Next;
         if (EpochChange.NextOf(change) != expected)
             return $"it is for epoch {change.FirstSequence}, and epoch {expected.Number} comes next";
-        if (NextEpoch.CountApprovals(change, Current) is not var (draft, approvals))
+        if (NextEpoch.CountApprovals(change, epoch) is not var (draft, approvals))
             return BreaksRule;
         if (approvals == 0)
-            return $"no validator of epoch {Current.Epoch.Number} has approved it";
-        if (approvals >= Current.Committee.OneHonest)
+            return $"no validator of epoch {epoch.Epoch.Number} has approved it";
+        if (approvals >= epoch.Committee.OneHonest)
             return NextEpoch.TryReadWith(change, terms => ValidateOnce(draft, terms)) is { } backed ? propose(backed) : BreaksRule;
         if (!_validating.TryEnter())
             return "another proposal is being checked: send it again";

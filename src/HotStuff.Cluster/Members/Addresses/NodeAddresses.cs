@@ -26,8 +26,11 @@ internal sealed class NodeAddresses(Func<ReplicaId, EpochConfiguration?> epochOf
     public Func<Validator, Validator> Expected { get; init; } = node => node;
 
     /// <summary>Returns the node with its announced address, or else the expected one.</summary>
-    public Validator Present(Validator node) =>
-        NoticeOf(node.Replica) is { } notice ? node with { Address = notice.Address } : Expected(node);
+    public Validator Present(Validator node) => Announced(node, epochOf(node.Replica)) ?? Expected(node);
+
+    /// <summary>Returns the node with the address that its key of an epoch has announced; null without such a notice.</summary>
+    public Validator? Announced(Validator node, EpochConfiguration? epoch) =>
+        epoch?.Find(node.Replica) is { } signer && _book.Find(signer) is { } notice ? node with { Address = notice.Address } : null;
 
     /// <summary>The date for a replica's own notice. It must supersede one that the replica signed while its clock was ahead.</summary>
     public DateTimeOffset NextDateOf(ReplicaId self)

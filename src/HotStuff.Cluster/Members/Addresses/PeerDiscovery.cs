@@ -23,9 +23,9 @@ internal sealed class PeerDiscovery
     // The node listens here until it stops, whatever later epochs list.
     private readonly ReplicaAddress _address;
 
-    public PeerDiscovery(NodeSettings settings, Genesis genesis, OpenedNode opened, IActorRef consensus)
+    public PeerDiscovery(NodeSettings settings, OpenedNode opened, IActorRef consensus)
     {
-        _options = () => OptionsOf(settings, opened.Epochs.Known.AddTo(genesis), opened.Runtime);
+        _options = () => OptionsOf(settings, opened.Epochs.Now.RecentGenesis, opened.Runtime);
         _self = opened.Self;
         _epochs = opened.Epochs;
         _consensus = consensus;
@@ -71,8 +71,8 @@ internal sealed class PeerDiscovery
         var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, () => _epochs.Notice(_address), _epochs.Addresses)
         {
             EpochCertified = OnEpochCertified,
-            CurrentEpoch = () => _epochs.Current.Epoch,
-            Peers = () => _epochs.Current.Committee.Size - 1,
+            CurrentEpoch = () => _epochs.Now.Current.Epoch,
+            Peers = () => _epochs.Now.Current.Committee.Size - 1,
         };
         return announcer.RunAsync(cancellation);
 
@@ -98,7 +98,7 @@ internal sealed class PeerDiscovery
 
     private void OnEpochCertified(EpochChain certified)
     {
-        if (_epochs.AdmitKeysOf(certified))
+        if (_epochs.Known.Update(now => now.Certify(certified)) is not null)
             _consensus.Tell(new RefreshPeers());
     }
 

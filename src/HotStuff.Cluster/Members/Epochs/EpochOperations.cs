@@ -9,7 +9,6 @@ namespace HotStuff.Cluster;
 /// <summary>The operator's steps of an epoch change, which <see cref="IEpochNode"/> documents. Thread-safe.</summary>
 internal sealed class EpochOperations(
     NodeSettings settings,
-    Genesis genesis,
     ReplicaId self,
     NodeEpochs epochs,
     SignerLink? signer,
@@ -24,13 +23,13 @@ internal sealed class EpochOperations(
 
     private readonly TimeProvider _time = RuntimeSetup.Of(system).Time;
     private readonly Lock _lock = new();
-    private PendingDraft _pending = new(epochs.Current);
+    private PendingDraft _pending = new(epochs.Now.Current);
 
     public string KeyFile =>
         signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
 
     public IEpochReplicas Replicas => new EpochReplicas(
-        new ClientOptions { Genesis = epochs.Known.AddTo(genesis), Tls = settings.Tls, WaitsForSlowQuorum = true }
+        new ClientOptions { Genesis = epochs.Now.RecentGenesis, Tls = settings.Tls, WaitsForSlowQuorum = true }
             .On(RuntimeSetup.Of(system)),
         AnswerBound);
 
@@ -38,29 +37,27 @@ internal sealed class EpochOperations(
     {
         get
         {
-            var current = epochs.Current;
-            var chain = epochs.Known.Chain.UpTo(current.Epoch);
-            var before = chain.Find(new Epoch(current.Epoch.Number - 1));
+            var known = epochs.Now;
             return new EpochNeighbours(
-                [.. before?.Committee.Members.Except(current.Committee.Members) ?? []],
-                chain.End?.Statement.Height ?? Height.Genesis,
-                epochs.Known.Next);
+                [.. known.Chain.Before(known.Current)?.Committee.Members.Except(known.Current.Committee.Members) ?? []],
+                known.Chain.UpTo(known.Current.Epoch).End?.Statement.Height ?? Height.Genesis,
+                known.Next);
         }
     }
 
     public (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file)
     {
-        var current = epochs.Current;
+        var known = epochs.Now;
+        var current = known.Current;
         if ((EpochRules.WhyNot(current, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
             throw new ConfigurationProblemException($"{file}: {problem}");
         if (next.Configuration.Salvage is { From: var from }
-            && epochs.Known.Chain.History.Latest.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
+            && known.History.Latest.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
         {
             throw new ConfigurationProblemException($"{file}: {InventedSalvage}");
         }
 
-        var described = next.Configuration.Find(self);
-        if (described is null && current.Find(self) is null)
+        if (next.Configuration.Find(self) is null && current.Find(self) is null)
         {
             throw new ConfigurationProblemException(
                 $"{file}: {self} is not a validator of epoch {current.Epoch.Number} or of the next one, so its approval does not count");
@@ -74,23 +71,24 @@ internal sealed class EpochOperations(
         }
 
         // A validator approves only if it has its new key share. Too many missing shares would halt the chain.
-        var renewed = described is not null && epochs.Signer is IEpochSigner own && !own.HasKeysOf(described)
+        var renewed = epochs.Keys.DifferFrom(next.Configuration)
             ? RenewedKeyFile.Complete(settings.KeyFile, next.Configuration, RenewedKeyFile.ShareFileOf(file, self))
             : null;
-        return (next.Approve(epochs.Signer), renewed);
+        return (next.Approve(epochs.Keys.Signer), renewed);
     }
 
     public string? Propose(NextEpoch next, IActorRef consensus)
     {
         ArgumentNullException.ThrowIfNull(next);
-        var current = epochs.Current;
-        if (epochs.IsObserver)
+        var known = epochs.Now;
+        var current = known.Current;
+        if (known.IsObserver)
             return $"{self} is an observer: submit the epoch to a validator, or with hotstuff epoch submit";
         if ((WhyNotKnown(next) ?? EpochRules.WhyNot(current, next.Configuration)) is { } wrong)
             return wrong;
         next = next.WithValidApprovals(current);
         if (next.Problem(current) is not { } missing)
-            return MissingKeys(next) ?? Submit(next, current, consensus);
+            return MissingKeys(next) ?? Submit(next, known, consensus);
         if (next.ApprovedBy(current).Count == 0)
             return missing;
         var declined = Update(current, consensus, pending => pending.Offer(next, _time.GetElapsedTime(0)));
@@ -100,7 +98,7 @@ internal sealed class EpochOperations(
     /// <summary>Handles an encoded <see cref="Withdrawal"/>. Returns why the draft is not withdrawn; null if it is.</summary>
     public string? Withdraw(ReadOnlyMemory<byte> encoded, IActorRef consensus)
     {
-        var current = epochs.Current;
+        var current = epochs.Now.Current;
         return Withdrawal.TryVerify(encoded, current) is { } withdrawal
             ? Update(current, consensus, pending => pending.Withdraw(withdrawal))
             : $"only validators of epoch {current.Epoch.Number} can withdraw, and only drafts of epoch {current.Epoch.Next.Number}";
@@ -111,7 +109,7 @@ internal sealed class EpochOperations(
     {
         while (!cancellation.IsCancellationRequested)
         {
-            Update(epochs.Current, consensus, pending =>
+            Update(epochs.Now.Current, consensus, pending =>
             {
                 pending.Expire(_time.GetElapsedTime(0));
                 return null;
@@ -121,16 +119,17 @@ internal sealed class EpochOperations(
         }
     }
 
-    private string? Submit(NextEpoch next, EpochConfiguration current, IActorRef consensus)
+    private string? Submit(NextEpoch next, Membership known, IActorRef consensus)
     {
+        var current = known.Current;
         var change = next.ToChange(current.Limits);
         if (next.Configuration.Salvage is not null
-            && epochs.Known.Chain.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
+            && known.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
         {
             return InventedSalvage;
         }
 
-        if (next.Configuration.Salvage is { IsExact: true } && epochs.Restored != current.Epoch)
+        if (next.Configuration.Salvage is { IsExact: true } && known.Restored != current.Epoch)
             return "it continues a restored chain, but this replica was not restored with --lost-chain";
 
         // Without its new validators connected, the epoch might have no quorum.
@@ -159,9 +158,9 @@ internal sealed class EpochOperations(
             if (current.Epoch > _pending.Current.Epoch)
                 _pending = new PendingDraft(current);
             var problem = step(_pending);
-            if (epochs.Pending != _pending.Next)
+            if (epochs.Now.Pending != _pending.Next)
             {
-                epochs.Pending = _pending.Next;
+                epochs.Known.Update(now => now.Invite(_pending.Next));
                 consensus.Tell(new RefreshPeers());
             }
 
@@ -171,12 +170,13 @@ internal sealed class EpochOperations(
 
     /// <summary>The process at its address may have the key of another draft.</summary>
     private bool IsConnected(Validator joining) =>
-        peers().Find(joining.Replica) is { IsUp: true, Identity: { } proof } && epochs.KeyOf(proof) == joining.IdentityKey
+        peers().Find(joining.Replica) is { IsUp: true, Identity: { } proof }
+        && epochs.Known.Authenticate(proof)?.PublicKey == joining.IdentityKey
         && ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
 
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
     private string? MissingKeys(NextEpoch next) =>
-        signer?.Problem is not null || epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
+        signer?.Problem is not null || epochs.Keys.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion

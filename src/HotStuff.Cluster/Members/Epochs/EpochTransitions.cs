@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Cluster.Clients;
@@ -16,11 +17,11 @@ internal sealed class EpochTransitions(
     Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> verifyHandshake,
     ClientSignatures? clientSignatures)
 {
-    private IReadOnlyList<Validator> _linked = epochs.Known.LinkedIn(epochs.Current.Epoch);
+    private ImmutableArray<Validator> _linked = epochs.Now.Table.Linked;
 
     public void OnBegun(CurrentEpoch current)
     {
-        epochs.Enter(current);
+        var known = epochs.Known.Update(now => now.Enter(current.Configuration.Epoch))!;
         NodeOwners.Set(system, genesis.NamesIn(current.Configuration));
         system.Log.Info(
             current.Configuration.HasRemoved(self) ? "epoch {0} begins with {1}; this node was removed, and receives no more blocks"
@@ -28,23 +29,23 @@ internal sealed class EpochTransitions(
                 : "epoch {0} begins with {1}",
             current.Configuration.Epoch.Number,
             EpochReview.NodesOf(current.Configuration.Terms, NodeOwners.Of(system)));
-        UpdateLinks(current.Signer);
+        UpdateLinks(known, current.Signer);
         clientSignatures?.Renew(current.Signer, current.Verifier);
     }
 
     public void Refresh()
     {
-        epochs.InvitePending();
-        UpdateLinks(epochs.LatestSigner());
+        var known = epochs.Now;
+        UpdateLinks(known, epochs.Keys.LatestSigner(known));
     }
 
-    private void UpdateLinks(IReplicaSigner signer)
+    private void UpdateLinks(Membership known, IReplicaSigner signer)
     {
         // A link ends with its key. The key of a number changes in a rotation, and when another draft takes the number.
         var before = _linked.ToDictionary(peer => peer.Replica, peer => peer.IdentityKey);
-        _linked = epochs.Known.LinkedIn(epochs.Current.Epoch);
+        _linked = known.Table.Linked;
         var renewed = _linked.Where(peer => before.TryGetValue(peer.Replica, out var key) && key != peer.IdentityKey);
-        var addresses = epochs.Peers;
+        var addresses = epochs.PeersIn(known);
         ConsensusSystem.LetIn(system, addresses);
         peers.Tell(new PeersActor.Know(addresses, [.. renewed.Select(peer => peer.Replica)], signer, verifyHandshake));
     }

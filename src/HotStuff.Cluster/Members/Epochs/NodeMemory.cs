@@ -42,18 +42,19 @@ internal static class NodeMemory
     {
         if (EpochMemory.Of(genesis) is not { } memory)
             return;
-        var (saved, pause) = (epochs.Known.Trusted, Pauses.First);
+        var (saved, pause) = (epochs.Now.Trusted, Pauses.First);
         EpochChain? witnessed = null;
         try
         {
             while (true)
             {
                 await Task.Delay(pause, HostRuntime.Default.Time, cancellation);
-                var current = epochs.Current.Epoch;
+                var known = epochs.Now;
+                var current = known.Current.Epoch;
                 if (current <= saved)
                     continue;
                 if (!(witnessed?.Latest.Epoch >= current))
-                    witnessed = await PeerDiscovery.AskWitnessedAsync(settings, epochs.Known.AddTo(genesis), cancellation);
+                    witnessed = await PeerDiscovery.AskWitnessedAsync(settings, known.RecentGenesis, cancellation);
                 (saved, pause) = witnessed is not null && memory.Adopt(witnessed) is null
                     ? (current, Pauses.First)
                     : (saved, Pauses.After(pause));

@@ -109,7 +109,7 @@ internal sealed class ReplicaEpochs(
     public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
     {
         var chain = factory.Known.Chain;
-        if (chain.Latest.Limits.HistoryId == default || factory.Known.Observers().Contains(self))
+        if (chain.Latest.Limits.HistoryId == default || factory.Known.Now.Observers.Contains(self))
             return;
         if (_histories.NextReminder(peer, chain.UpTo(_current), peers) is { } end)
             Send(peers, peer, new EpochEnd(self, end));
@@ -186,7 +186,7 @@ internal sealed class ReplicaEpochs(
             return;
         var isRestore = (EpochChange.SalvageOf(first.Change) ?? EpochChange.SalvageOf(second.Change)) is not null;
         var conflict = chain.ConflictWith(second);
-        if (!isRestore && epoch >= _current && epoch >= factory.Known.Trusted)
+        if (!isRestore && epoch >= _current && epoch >= factory.Known.Now.Trusted)
             throw new ConfigurationProblemException($"{conflict}; {Genesis.AskForRecentFile}");
         (isRestore ? Note : Warn)($"{conflict}; this replica follows the first, and {Owners().Label(peer)} has sent the second");
     }

@@ -15,7 +15,7 @@ internal sealed class OpsMembership(
     public OpsSystem? Current => _ops is { HasEnded: false } ops ? ops : null;
 
     /// <summary>Null if the replica may join. An observer may not, because any member can remove the others.</summary>
-    public string? WhyNot => epochs.IsObserver ? "it is an observer"
+    public string? WhyNot => epochs.Now.IsObserver ? "it is an observer"
         : !settings.Ops.Enabled ? "hotstuff.ops.enabled is off"
         : shutdown.HasBegun ? "it is stopping"
         : null;
@@ -29,13 +29,14 @@ internal sealed class OpsMembership(
             if (Current is not null || WhyNot is not null)
                 return false;
             var address = epochs.Self.Address;
-            var seeds = epochs.Current.Validators.Take(2).Select(epochs.Addresses.Present)
+            var validators = epochs.Now.Current.Validators;
+            var seeds = validators.Take(2).Select(epochs.Addresses.Present)
                 .Select(seed => seed.Address.At(seed.Address.Ports.Ops)).ToList();
-            var intervals = IntervalsFor(epochs.Current.Validators.Count(validator => validator.Address.Host == address.Host));
+            var intervals = IntervalsFor(validators.Count(validator => validator.Address.Host == address.Host));
             var paced = settings with { Ops = settings.Ops with { Akka = settings.Ops.Akka.SafeWithFallback(intervals) } };
-            _ops = OpsSystem.Start(paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.MemberSecurity);
+            _ops = OpsSystem.Start(paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.Keys.MemberSecurity);
             _ = _ops.FollowSeedsAsync(() => Join(feed));
-            _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Current.NextReplica, feed), "feed");
+            _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Now.Current.NextReplica, feed), "feed");
             return true;
         }
     }

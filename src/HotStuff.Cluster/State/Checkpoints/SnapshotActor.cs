@@ -41,7 +41,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         // Read it once, because consensus replaces the record before this actor learns of the next epoch.
         _lostEpoch = RestoredStore.LostEpochOf(setup.Store.LoadRecord());
         _shares = new CheckpointShares(setup.Committee.Quorum);
-        _pieces = new SnapshotPieces(setup.Store.Snapshots, setup.LimitsIn, _log);
+        _pieces = new SnapshotPieces(setup.Store.Snapshots, epoch => setup.Membership.Now.LimitsIn(epoch), _log);
         _last = setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Certificate;
         // Resume a snapshot that was still uncertified at shutdown.
         if (setup.Store.Snapshots.All is [.., { Certificate: null } taken] && taken.Height <= setup.Store.CommittedHeight
@@ -140,7 +140,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// be of another history, and must not discard the state.
     /// </summary>
     private bool Counts(Epoch epoch, Height height) =>
-        _setup.History?.Invoke().EndOf(epoch) is null && !(_setup.Store.FindCommitted(height)?.View >= Salvage.FirstView);
+        _setup.Membership.Now.History.EndOf(epoch) is null && !(_setup.Store.FindCommitted(height)?.View >= Salvage.FirstView);
 
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
@@ -156,7 +156,9 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         var pause = Backoff.ForPeers(_setup.Committee.Size - 1, Repetition).After(waited);
         Timers.StartSingleTimer(nameof(ResendShare), new ResendShare(pause), pause);
-        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => !_setup.IsRemoved(link.Address.Replica)))
+        // A removed node gets no digests, with which it could test guesses of the later state.
+        var known = _setup.Membership.Now;
+        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => !known.HasRemoved(link.Address.Replica)))
             link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
     }
 

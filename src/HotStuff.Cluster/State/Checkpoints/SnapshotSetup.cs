@@ -18,10 +18,7 @@ internal sealed record SnapshotSetup
     /// <summary>Combines shares.</summary>
     public required MessageVerifier Verifier { get; init; }
 
-    /// <summary>Null for a host that does not follow epochs.</summary>
-    public Func<ChainHistory>? History { get; init; }
-
-    public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
+    public required IMembershipSource Membership { get; init; }
 
     public required IReplicaStore Store { get; init; }
 
@@ -35,9 +32,6 @@ internal sealed record SnapshotSetup
 
     /// <summary>Is told when more than f validators have another snapshot.</summary>
     public BlockChecksums? Checksums { get; init; }
-
-    /// <summary>A removed node gets no digests, with which it could test guesses of the later state.</summary>
-    public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
 
     public required IActorRef Peers { get; init; }
 }

@@ -49,9 +49,11 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
 
     private void Send()
     {
+        // A removed node gets no checksums, with which it could test guesses of later values.
+        var known = setup.Membership.Now;
         foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => link.Features.HasFlag(LinkFeatures.Checksums)))
         {
-            if (!setup.IsRemoved(link.Address.Replica) && _comparison.NextFor(link.Address.Replica) is { } next)
+            if (!known.HasRemoved(link.Address.Replica) && _comparison.NextFor(link.Address.Replica) is { } next)
                 link.Target.Tell(WireEncoder.Encode(new ChecksumFrame(link.Own, setup.Self, next)), ActorRefs.NoSender);
         }
     }
@@ -67,11 +69,8 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
     }
 
     /// <summary>The actor's dependencies.</summary>
-    internal sealed record Setup(ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers)
-    {
-        /// <summary>A removed node gets no checksums, with which it could test guesses of later values.</summary>
-        public Func<ReplicaId, bool> IsRemoved { get; init; } = _ => false;
-    }
+    internal sealed record Setup(
+        ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers, IMembershipSource Membership);
 
     /// <summary>Starts the exchange of an interval.</summary>
     internal sealed record Exchange;

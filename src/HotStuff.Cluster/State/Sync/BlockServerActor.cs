@@ -28,7 +28,7 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         _store = new SyncStore(setup.Store, setup.Backend, setup.Chain);
-        _queues = new RequestQueues<Serve>(Answer) { Observers = setup.Observers };
+        _queues = new RequestQueues<Serve>(Answer) { Observers = () => setup.Membership.Now.Observers };
     }
 
     /// <inheritdoc/>
@@ -65,9 +65,6 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(NewInterval.Instance, NewInterval.Instance, Interval);
     }
 
-    // The size limit of a response. The requester drops frames above the block limit of its epoch.
-    private int MaxBytesIn(Epoch epoch) => Math.Min(_setup.Settings.MaxResponseBytes, WireLimits.MaxBlocksBytes(_setup.LimitsIn(epoch)));
-
     private void Answer(Serve serve)
     {
         var request = SyncFrames.Read(serve.Request) as SyncRequest
@@ -75,13 +72,17 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
         var peer = serve.Request.From;
         if (serve.Link.Target is PeerRef target && _queued.Contains(peer, request, _time.GetElapsedTime(0), target.Backlog))
             return;
+        var known = _setup.Membership.Now;
         // A removed peer also keeps nothing from being pruned.
-        var server = _setup.LastHeightOf(peer) is { } last
-            ? new SyncServer(new StoreUpTo(_store, last), _setup.LimitsIn, MaxBytesIn, served: null)
-            : new SyncServer(_store, _setup.LimitsIn, MaxBytesIn, _setup.Served);
+        var server = known.LastHeightOf(peer) is { } last
+            ? new SyncServer(new StoreUpTo(_store, last), known.LimitsIn, MaxBytesIn, served: null)
+            : new SyncServer(_store, known.LimitsIn, MaxBytesIn, _setup.Served);
         var response = SyncFrames.Encode(server.Answer(peer, request), serve.Link.Own, _setup.Self);
         serve.Link.Target.Tell(response, ActorRefs.NoSender);
         _queued.Add(peer, request, response.Bytes.Length, _time.GetElapsedTime(0));
+
+        // The size limit of a response. The requester drops frames above the block limit of its epoch.
+        int MaxBytesIn(Epoch epoch) => Math.Min(_setup.Settings.MaxResponseBytes, WireLimits.MaxBlocksBytes(known.LimitsIn(epoch)));
     }
 
     private sealed class NewInterval

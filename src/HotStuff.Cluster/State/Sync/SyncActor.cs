@@ -32,8 +32,8 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
         {
             Self = setup.Self,
             Store = new SyncStore(setup.Store, setup.Backend, setup.Chain),
-            History = setup.History,
-            LimitsIn = setup.LimitsIn,
+            History = () => setup.Membership.Now.History,
+            LimitsIn = epoch => setup.Membership.Now.LimitsIn(epoch),
             MaxResponseBytes = setup.Settings.MaxResponseBytes,
             RequestTimeout = setup.Settings.RequestTimeout,
             MaxBlocks = setup.Settings.MaxBlocks,
@@ -99,7 +99,8 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
     /// <summary>Verifying a checkpoint takes its epoch, which no other message of an idle chain would reveal.</summary>
     private void AskForUnknownEpochs(ReplicaId peer, SyncResponse response)
     {
-        if (response is SyncResponse.Blocks { Checkpoint: { } offered } && _setup.History() is { LatestEpoch: var latest } history
+        if (response is SyncResponse.Blocks { Checkpoint: { } offered }
+            && _setup.Membership.Now.History is { LatestEpoch: var latest } history
             && !history.Knows(offered.Value.Statement.Epoch) && _peers.Find(peer) is { } link)
         {
             link.Target.Tell(WireEncoder.Encode(new Inquiry(_setup.Self, 0) { InEpoch = latest }, link.Own), ActorRefs.NoSender);

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;
@@ -16,9 +15,7 @@ internal sealed record SyncSetup
 
     public required SyncSettings Settings { get; init; }
 
-    public required Func<ChainHistory> History { get; init; }
-
-    public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
+    public required IMembershipSource Membership { get; init; }
 
     public required IReplicaStore Store { get; init; }
 
@@ -26,11 +23,6 @@ internal sealed record SyncSetup
 
     /// <summary>Records the checkpoints that peers are fetching.</summary>
     public required ServedCheckpoints? Served { get; init; }
-
-    public Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
-
-    /// <summary>The last height that a peer may fetch; null for no limit.</summary>
-    public Func<ReplicaId, Height?> LastHeightOf { get; init; } = _ => null;
 
     public required IActorRef Peers { get; init; }
 

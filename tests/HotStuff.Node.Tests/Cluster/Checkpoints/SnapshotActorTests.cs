@@ -185,7 +185,7 @@ public sealed class SnapshotActorTests : ActorTests
         using var store = new MemoryStore(genesis.ChainId);
         store.Commit([.. _blocks.Take(9), own]);
         var setup = new SnapshotActor.Setup(genesis.Committee, Validators.Signers[0], _verifier, store, genesis.Limits, CreateTestProbe());
-        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { History = () => history }));
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { Membership = new FixedMembership(setup.Limits) { History = history } }));
         actor.Tell(new SnapshotActor.Taken(own, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
         var shares = Enumerable.Range(1, 3).Select(peer => ShareOf(peer, 10, contents: 2)).ToList();
 

@@ -67,12 +67,12 @@ public sealed class ManyEpochsTests : IDisposable
         var chain = limits.Aggregate(
             EpochChain.Of(_genesis), (before, next) => before.EndAt(new Height(5), NextEpoch.Draft(before.Latest, limits: next), _signers));
 
-        var known = new KnownEpochs(_genesis, chain.Since(Epoch.Genesis));
+        var known = new Membership(_genesis, chain.Since(Epoch.Genesis));
 
         Assert.Equal(
             new[] { limits[0], limits[2], limits[2], limits[3] }.Select(WireLimits.MaxFrameBytes),
-            Enumerable.Range(1, 4).Select(epoch => known.MaxFrameBytes(new Epoch(epoch))));
-        Assert.Equal(limits[0], known.Largest);
+            Enumerable.Range(1, 4).Select(epoch => known.Enter(new Epoch(epoch)).MaxFrameBytes));
+        Assert.Equal(limits[0], known.Totals.Largest);
     }
 
     private static List<Handover> Decoded(EpochChain chain) =>

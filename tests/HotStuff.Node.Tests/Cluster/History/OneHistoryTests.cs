@@ -77,10 +77,10 @@ public sealed class OneHistoryTests : IDisposable
         var (joining, emptied) = (Open(joined), Open(Chain.Signers[1]));
 
         Assert.Equal(self, joining.Self);
-        Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => emptied.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+        Assert.Equal([false, true, true, true], Chain.Signers.Select(peer => emptied.Known.VerifyValidator(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
 
         NodeEpochs Open(ReplicaSigner own) =>
-            NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), own, _store, new(Chain.Trusting(recent), []), null, 1, HostRuntime.Default);
+            new(NodeSettings.From(NodeConfiguration.Reference), Chain.Trusting(recent), own, _store, new(Chain.Trusting(recent), []), null, 1, HostRuntime.Default);
     }
 
     [Fact]
@@ -91,35 +91,10 @@ public sealed class OneHistoryTests : IDisposable
         var (blocks, joined) = Chain.End(Chain.Lost, NextEpoch.DraftWithObservers(Chain.First.Latest, [self]));
         var recent = Chain.Trusting(joined.EndAt(Chain.Child(blocks[^1]), NextEpoch.DraftWithObservers(joined.Latest, []), Chain.Signers));
 
-        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), recent, own, _store, new(recent, []), null, 1, HostRuntime.Default);
+        var epochs = new NodeEpochs(NodeSettings.From(NodeConfiguration.Reference), recent, own, _store, new(recent, []), null, 1, HostRuntime.Default);
 
         Assert.Equal(self, epochs.Self);
-        Assert.True(epochs.IsRemoved);
-    }
-
-    [Fact]
-    public void A_replica_that_is_still_in_an_earlier_epoch_already_treats_a_validator_as_removed()
-    {
-        var first = Chain.First.Latest;
-        var recent = Chain.Trusting(Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Take(3))).Item2);
-
-        var epochs = NodeEpochs.Open(NodeSettings.From(NodeConfiguration.Reference), recent, Chain.Signers[0], _store, new(recent, []), null, 1, HostRuntime.Default);
-
-        Assert.Equal(Epoch.Genesis, epochs.Current.Epoch);
-        Assert.True(epochs.Known.HasRemoved(new ReplicaId(3)));
-        Assert.Equal(first.Validators.Take(3).Select(validator => validator.IdentityKey), epochs.BackupKeys.Distinct());
-    }
-
-    [Fact]
-    public void A_removed_validator_may_read_up_to_the_end_of_its_last_epoch()
-    {
-        var first = Chain.First.Latest;
-        var (blocks, without) = Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Take(3)));
-        var later = without.EndAt(Chain.Child(blocks[^1]), NextEpoch.Draft(without.Latest), Chain.Signers.Take(3).ToList());
-
-        var known = new KnownEpochs(Chain.Trusting(later), []);
-
-        Assert.Equal([null, without.End!.Statement.Height, null], Enumerable.Range(2, 3).Select(i => known.LastHeightOf(new ReplicaId(i))));
+        Assert.True(epochs.Now.HasRemoved(own.Replica));
     }
 
     [Fact]
@@ -135,10 +110,10 @@ public sealed class OneHistoryTests : IDisposable
         joined.EndAt(closing, rotation, Chain.Signers).Since(Epoch.Genesis).ToList().ForEach(handover => _store.Keep(handover));
         _store.Commit([.. blocks, closing, Block.Opening(Chain.Genesis.ChainId, closing)]);
 
-        var epochs = NodeEpochs.Open(
+        var epochs = new NodeEpochs(
             NodeSettings.From(NodeConfiguration.Reference), Chain.Genesis, own, _store, new(Chain.Genesis, _store.Handovers), joined.Latest, 1, HostRuntime.Default);
 
-        Assert.Equal([true, false], new[] { renewed, Chain.Signers[0] }.Select(peer => epochs.Verify(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
+        Assert.Equal([true, false], new[] { renewed, Chain.Signers[0] }.Select(peer => epochs.Known.VerifyValidator(peer.Replica, new byte[1], peer.Sign(new byte[1]))));
     }
 
     [Fact]

@@ -15,13 +15,13 @@ public sealed class PeerKeyTests
         using var renewed = keys.CreateSigner();
         var next = NextEpoch.Draft(first, first.Validators.Select(old => old.Replica == keys.Replica ? keys.Describe(old.Address) : old));
         var settings = NodeSettings.From(NodeConfiguration.Reference);
-        var epochs = NodeEpochs.Open(settings, genesis, signers[0], new MemoryStore(genesis.ChainId), new(genesis, []), next.Configuration, 1, HostRuntime.Default);
+        var epochs = new NodeEpochs(settings, genesis, signers[0], new MemoryStore(genesis.ChainId), new(genesis, []), next.Configuration, 1, HostRuntime.Default);
         var statement = SignedBytes.LinkProof(genesis.ChainId, keys.Replica, new ReplicaId(0), 1, 2, 3);
 
         Assert.Equal(first.Validators[1].IdentityKey, KeyOf(signers[1]));
         Assert.Equal(renewed.IdentityKey, KeyOf(renewed));
         Assert.Null(KeyOf(signers[2]));
 
-        string? KeyOf(IReplicaSigner signer) => epochs.KeyOf(new IdentityProof(keys.Replica, statement, signer.Sign(statement)));
+        string? KeyOf(IReplicaSigner signer) => epochs.Known.Authenticate(new IdentityProof(keys.Replica, statement, signer.Sign(statement)))?.PublicKey;
     }
 }

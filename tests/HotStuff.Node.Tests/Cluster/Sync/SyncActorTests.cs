@@ -49,14 +49,14 @@ public sealed class SyncActorTests : ActorTests
     [Fact]
     public void A_removed_peer_gets_no_block_above_the_end_of_its_last_epoch()
     {
-        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup().Convert() with { LastHeightOf = _ => new Height(7) }));
+        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup().Convert() with { Membership = NamedKeys.Knowing("-1a") }));
         actor.Tell(Changed(Proven(1, _peers[1])));
         _store.Put(_blocks);
 
-        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 1, _blocks[7].Id, new Height(5), 100_000));
+        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 1, _blocks[5].Id, new Height(3), 100_000));
         Answered(more: false);
-        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 2, _blocks[6].Id, new Height(5), 100_000));
-        Answered(more: false, 7, 6);
+        actor.Tell(new BlockRequest(TokenOf(1), new ReplicaId(1), 2, _blocks[4].Id, new Height(3), 100_000));
+        Answered(more: false, 5, 4);
     }
 
     [Fact]

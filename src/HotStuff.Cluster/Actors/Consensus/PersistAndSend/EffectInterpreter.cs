@@ -40,7 +40,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     private string Label(ReplicaId replica) => setup.Owners().Label(replica);
 
-    private PeerLink? RecipientOf(ReplicaId replica) => setup.IsRemoved(replica) ? null : Peers.Find(replica);
+    private PeerLink? RecipientOf(ReplicaId replica) => setup.Membership.Now.HasRemoved(replica) ? null : Peers.Find(replica);
 
     /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
     private void LogOldRecord(View floor)
@@ -218,12 +218,12 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     private void Broadcast(Effect.Broadcast broadcast)
     {
-        var message = broadcast.Message;
+        var (message, known) = (broadcast.Message, setup.Membership.Now);
         SendToEach(
-            Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica) && !setup.IsRemoved(link.Address.Replica)),
+            Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica) && !known.HasRemoved(link.Address.Replica)),
             message);
         if (!Peers.Observers.IsEmpty)
-            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, setup.IsRemoved));
+            setup.ObserverRelay.Tell(new ObserverNodeRelay.Relay(message, setup.Membership));
         if (message is not Proposal { Block: var block })
             return;
         setup.Traces?.Proposed(block);
