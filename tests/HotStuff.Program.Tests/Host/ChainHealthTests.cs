@@ -24,6 +24,20 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
+    public void An_epoch_without_a_quorum_names_the_new_validator_to_start()
+    {
+        var epochs = new Cluster.Tests.NamedKeys().After("-3a 4a");
+        var up = WireValues.Status(default, new StatusReply(Good) { Epoch = 2 });
+
+        Assert.Equal(["  epoch 2 waits for its new validator r4: start it with that epoch's file"], Advice(up, up, null, null));
+        Assert.Empty(Advice(up, up, up, null));
+        Assert.Empty(Advice(null, null, null, null));
+
+        IEnumerable<string> Advice(params NodeStatus?[] replies) =>
+            new ChainHealth(new ChainStatus(epochs.Latest, replies) { Epochs = epochs }, Names).Lines().Skip(2);
+    }
+
+    [Fact]
     public void A_member_is_named_as_slow_only_if_more_than_f_other_validators_say_so()
     {
         var accuses = Says(Ready);

@@ -52,6 +52,12 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     private int ReadyCount => _committee.Size - _faults.Count;
 
+    /// <summary>A faulty replica can begin an approved epoch before its new validators run.</summary>
+    private IEnumerable<ReplicaId> AwaitedNewcomers => ReadyCount < _committee.Quorum && chain.Replicas.Any(status => status is not null)
+        && chain.Epochs?.Find(new Epoch(_committee.Epoch.Number - 1)) is { } before
+            ? _faults.Where(fault => fault.Condition == NoAnswer).Select(fault => fault.Replica).Except(before.Committee.Members)
+            : [];
+
     /// <summary>The condition of a validator or observer. That of an older version is inferred from the rest of its status.</summary>
     public static ReplicaCondition ConditionOf(NodeStatus? status, ChainStatus chain) => status switch
     {
@@ -81,6 +87,12 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {verb}, and a commit needs {_committee.Quorum}.";
         foreach (var same in _faults.GroupBy(fault => Describe(fault.Replica, fault.Condition), fault => fault.Replica))
             yield return $"  {names.Labels(same)}: {same.Key}";
+        foreach (var awaited in AwaitedNewcomers)
+        {
+            yield return $"  epoch {_committee.Epoch.Number} waits for its new validator {names.Label(awaited)}: "
+                + "start it with that epoch's file";
+        }
+
         if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)
             yield return $"  {slow}: slow as a leader; see \"A replica is slow\" in docs/operate/troubleshooting.md";
         var older = chain.Replicas.OfType<NodeStatus>().Where(status => status.Condition == Unreported).Select(status => status.Replica);
