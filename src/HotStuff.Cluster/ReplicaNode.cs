@@ -44,6 +44,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
         _epochOperations = new EpochOperations(
             settings, opened.Self, opened.Epochs, opened.Signer, opened.System, () => _actors.LatestPeers);
+        _actors.ChangeDropped = dropped => _epochOperations.OnDropped(dropped, _actors.Consensus);
         opened.Epochs.Keys.KeyFilesChanged = (line, isProblem) =>
             Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
         if (opened.Signer is { } signer)

@@ -49,6 +49,9 @@ public abstract record Effect
         internal Func<bool>? IsObsolete { get; init; }
     }
 
+    /// <summary>Tell the operator that a change got no quorum. The replica rejects its draft during the pause.</summary>
+    internal sealed record ChangeDropped(Epoch Next, Digest Draft, TimeSpan Pause) : Effect;
+
     /// <summary>Tell local clients that their commands were rejected.</summary>
     public sealed record RefuseCommands(ImmutableArray<CommandSegment> Segments) : Effect;
 

@@ -142,6 +142,7 @@ public sealed class Replica
         HasAbandonedCommands = Options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _pool.Mempool.Oldest,
         UnfinishedChange = (_pool.Change.Batch ?? EpochChange.In(_tree.Root))?.Key,
+        DroppedDraft = _pool.Change.LastDropped,
         IsIdle = !_viewTimer.IsRunning && !_pacemaker.Complaining,
     };
 
@@ -202,11 +203,18 @@ public sealed class Replica
     /// <inheritdoc cref="Mempool.AcceptsFromPeer"/>
     internal void LimitPeers(Func<ReplicaId, CommandSegment, bool> accepts) => _pool.Mempool.AcceptsFromPeer = accepts;
 
+    /// <inheritdoc cref="DraftSummary"/>
+    internal void SummarizeDrafts(Func<CommandSegment, DraftSummary> summarize) => _pool.Change.Summarize = summarize;
+
     /// <inheritdoc cref="BlockBatching.SetTiming"/>
     internal void SetTiming(TimeSpan now, TimeSpan? viewLength) => _wait.Batching.SetTiming(now, viewLength);
 
     /// <summary>Sets the monotonic time and the base timeout for the next event. Without them, no leader counts as slow.</summary>
-    internal void Tick(TimeSpan now, TimeSpan timeout) => Debts.Tick(now, timeout, _viewTimer.AwaitsLeader);
+    internal void Tick(TimeSpan now, TimeSpan timeout)
+    {
+        Debts.Tick(now, timeout, _viewTimer.AwaitsLeader);
+        _pool.Change.Now = now;
+    }
 
     /// <summary>Handles an event and returns its effects in execution order. The local clock may be wrong or jump back.</summary>
     public ImmutableArray<Effect> Advance(ReplicaEvent happened, DateTimeOffset clock)
@@ -234,6 +242,7 @@ public sealed class Replica
         if (_abstention.TakeOutvoted() is { } outvoted)
             _algorithm.VoteFor(outvoted);
         _algorithm.VoteForCertified();
+        _pool.Change.DropIfFailed();
         _algorithm.Propose();
         _pool.DropExpired();
         _relay.Update();

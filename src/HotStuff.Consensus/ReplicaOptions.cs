@@ -147,6 +147,9 @@ public sealed record ProtocolStatus(
     /// <summary>The approved epoch change that waits for its commit, or for the epoch's end certificate; null if there is none.</summary>
     internal SegmentKey? UnfinishedChange { get; init; }
 
+    /// <inheritdoc cref="PendingChange.LastDropped"/>
+    internal Digest? DroppedDraft { get; init; }
+
     /// <summary>Whether the replica waits for nothing, so that its view cannot time out.</summary>
     internal bool IsIdle { get; init; }
 }

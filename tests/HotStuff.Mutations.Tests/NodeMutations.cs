@@ -69,7 +69,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ],
             ["member: connections"],
             ["Recovers"]) { FirstSeed = 21 },
-        new("one approval invites new replicas", [OneApprovalInvites], ["member: guests"], ["Bounded"]) { FirstSeed = 59 },
+        new("one approval invites new replicas", [OneApprovalInvites], ["member: guests"], ["Bounded"]) { FirstSeed = 102 },
         new(
             "the notice of an invited key outlasts that key",
             [
@@ -127,7 +127,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "ClientCapabilities.Of(client).Sessions",
             "ClientCapabilities.Of(null).Sessions",
             ["nodes: liars,reconfigure"],
-            ["Recovers"]) { FirstSeed = 170 },
+            ["Recovers"]) { FirstSeed = 175 },
         new(
             "a subscriber above the chain's last change is not told",
             Journal,
@@ -169,7 +169,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "Add(at < latest ? at : latest, command)",
             "Add(at, command)",
             ["nodes: none"],
-            ["Linearizable"]) { FirstSeed = 40 },
+            ["Linearizable"]) { FirstSeed = 58 },
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

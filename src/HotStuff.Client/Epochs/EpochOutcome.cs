@@ -17,6 +17,9 @@ internal enum EpochStage
     /// <summary>Replicas accepted the change, but no quorum is known to run in the epoch.</summary>
     Submitted,
 
+    /// <summary>Replicas accepted the change, and gave it up because no quorum voted for it.</summary>
+    Dropped,
+
     /// <summary>A quorum runs in the epoch.</summary>
     Begun,
 

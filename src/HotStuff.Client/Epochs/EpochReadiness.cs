@@ -14,12 +14,15 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
     private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Reports =>
         Current.Committee.Members.Select((member, i) => (member, status.Replicas.ElementAtOrDefault(i)));
 
-    private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Staying => Reports.Where(one => next.Committee.Contains(one.Replica));
+    /// <summary>The validators that stay, and those that leave or join without the rules that they must vote for or run.</summary>
+    private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Checked => Reports
+        .Where(one => next.Committee.Contains(one.Replica) || LacksRules(one.Report))
+        .Concat(status.Followers.Where(one => LacksRules(one.Status)).Select(one => (one.Replica.Replica, one.Status)));
 
-    private IEnumerable<string> OldBinaries => Staying
+    public IEnumerable<string> OldBinaries => Checked
         .GroupBy(one => Unsupported(one.Replica, one.Report), one => one.Replica, StringComparer.Ordinal)
         .Where(same => same.Key is not null)
-        .Select(same => $"the binary of {string.Join(", ", same)} does not support {same.Key}");
+        .Select(same => $"the binary of {new OwnerNames(next.Limits.Owners).Labels(same)} does not support {same.Key}");
 
     public IReadOnlyList<string> Warnings =>
     [
@@ -27,21 +30,25 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             + "and may then need an empty data directory, unless it was stopped before the epoch began"),
     ];
 
-    /// <summary>Why the chain would stop in the next epoch; null if it would not.</summary>
+    /// <summary>Why the chain would stop in the next epoch, or could not decide on it; null if neither is so.</summary>
     public string? WhyItWouldStop
     {
         get
         {
             // A chain that is halted already loses nothing through the replicas that are down.
             var isRunning = next.Salvage is null && Reports.Count(one => one.Report is null) <= Current.Committee.MaxFaulty;
-            var missing = Staying.Where(one => (isRunning && one.Report is null) || Unsupported(one.Replica, one.Report) is not null)
+            var missing = Checked.Where(one => (isRunning && one.Report is null) || Unsupported(one.Replica, one.Report) is not null)
                 .Select(one => one.Replica)
+                .Where(next.Committee.Contains)
                 .ToList();
+            var votes = Reports.Count(one => !(isRunning && one.Report is null) && !LacksRules(one.Report));
+            var upgrades = string.Concat(OldBinaries.Select(old => $"{old}: upgrade it first; "));
+            if (votes < Current.Committee.Quorum)
+                return $"{upgrades}{votes} replicas would vote for the change, and {Current.Committee.Quorum} are needed";
             return missing.Count <= next.Committee.MaxFaulty
                 ? null
-                : string.Concat(OldBinaries.Select(old => $"{old}: upgrade it first; "))
-                    + $"the chain would stop without {string.Join(", ", missing)}: {next.Committee.Size - missing.Count} replicas would "
-                    + $"run, and {next.Committee.Quorum} are needed; to start the epoch anyway, use hotstuff epoch submit --force";
+                : $"{upgrades}the chain would stop without {string.Join(", ", missing)}: {next.Committee.Size - missing.Count} replicas "
+                    + $"would run, and {next.Committee.Quorum} are needed; to start the epoch anyway, use hotstuff epoch submit --force";
         }
     }
 
@@ -71,11 +78,16 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             ? $"it is unknown whether the new replicas have caught up: {doubt}"
         : null;
 
+    private bool LacksRules(NodeStatus? report) =>
+        next.StateMachineVersion > Current.StateMachineVersion && report?.RulesVersion < next.StateMachineVersion;
+
     /// <summary>A feature that the next epoch introduces, and that a validator's binary lacks.</summary>
     private string? Unsupported(ReplicaId replica, NodeStatus? report)
     {
         if (status.WithoutEpochs.Contains(replica))
             return "epochs";
+        if (LacksRules(report))
+            return $"version {next.StateMachineVersion} of the rules";
         // Binaries of data formats 1 and 2 both report version 0.1.0.
         var isBeforeFormat3 = report?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true;
         if (isBeforeFormat3 && next.Limits.PagedCheckpoints && !Current.Limits.PagedCheckpoints)

@@ -9,12 +9,18 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
     /// <summary>Part of a replica's response to a change whose new validators it has invited, but is not connected to.</summary>
     public const string NotConnected = "must follow the chain first";
 
+    public const string Dropped = "the change was dropped because no quorum voted for it: check that the validators run and have its "
+        + "rules, and submit it again";
+
     private const int MaxReasonLength = 400;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200);
 
     // The time that validators get to connect to a new one. It may be running although the operator cannot reach it.
     private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(2);
+
+    // Those that rejected the change may still report the drop of an earlier attempt.
+    private List<ReplicaId> _accepted = [];
 
     public EpochSubmission(ClientOptions options, NextEpoch next, TimeSpan answerBound)
         : this(new EpochReplicas(options, answerBound), next)
@@ -70,6 +76,12 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
                 halted = status.WhyItStands;
                 if (halted is null)
                     return new EpochOutcome(EpochStage.Begun, status);
+            }
+
+            if (decided is null && IsDropped(status))
+            {
+                var reasons = new EpochReadiness(status, next.Configuration).OldBinaries.Prepend(Dropped);
+                return new EpochOutcome(EpochStage.Dropped, status, $"epoch {Epoch.Number} has not begun: {string.Join("; ", reasons)}");
             }
 
             if (replicas.Time.GetElapsedTime(started) >= bound)
@@ -177,17 +189,17 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
     {
         var committee = status.Configuration.Committee;
         var answers = await replicas.ProposeAsync(next, cancellation);
-        var accepted = answers.Where(answer => answer is { IsReached: true, Problem: null }).Select(answer => answer.Replica).ToList();
+        _accepted = [.. answers.Where(answer => answer is { IsReached: true, Problem: null }).Select(answer => answer.Replica)];
         var rejected = answers.Where(answer => answer is { IsReached: true, Problem: not null }).ToList();
         var submitted = new EpochOutcome(EpochStage.Submitted, status) { Unreachable = UnreachableOf(answers) };
-        if (accepted.Count > committee.MaxFaulty || (accepted.Count > 0 && rejected.Count <= committee.MaxFaulty))
+        if (_accepted.Count > committee.MaxFaulty || (_accepted.Count > 0 && rejected.Count <= committee.MaxFaulty))
             return submitted;
 
         // Slow replicas reject a change that has begun in the meantime.
         if (Decided(await replicas.AskAsync(next, cancellation)) is { } decided)
             return decided.Stage == EpochStage.Superseded ? decided : submitted;
         var isInvited = rejected.Count(answer => IsNotConnected(answer.Problem!)) > committee.MaxFaulty;
-        var doubt = accepted.Count == 0 ? "" : $"; the epoch may still begin, because {string.Join(", ", accepted)} accepted it";
+        var doubt = _accepted.Count == 0 ? "" : $"; the epoch may still begin, because {string.Join(", ", _accepted)} accepted it";
         var stage = isInvited ? EpochStage.Invited : EpochStage.Rejected;
         return submitted with { Stage = stage, Reason = ReasonOf(rejected, committee) + doubt };
     }
@@ -200,6 +212,9 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             EpochStage.Superseded,
             status,
             $"epoch {Epoch.Number} has begun with a different change, so this one was not applied: draft it again");
+
+    private bool IsDropped(ChainStatus status) => status.Configuration.Committee.Members.Zip(status.Replicas)
+        .Count(one => one.Second?.DroppedDraft == next.Digest && _accepted.Contains(one.First)) >= status.Configuration.Committee.OneHonest;
 
     private static bool IsNotConnected(string problem) => problem.Contains(NotConnected, StringComparison.Ordinal);
 

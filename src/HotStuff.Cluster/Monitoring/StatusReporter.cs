@@ -114,6 +114,7 @@ internal sealed class StatusReporter(
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,
             PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? known.NextAsJson : null,
+            DroppedDraft = inquiry.Replica?.DroppedDraft,
             Uptime = opened.Runtime.Time.GetElapsedTime(_started),
             CpuSeconds = usage.Cpu.TotalSeconds,
             RssBytes = usage.ResidentBytes,

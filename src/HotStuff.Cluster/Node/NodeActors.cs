@@ -62,6 +62,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     /// <summary>Null if tracing is off.</summary>
     public ClientTraces? ClientTraces => _traces?.OfClients;
 
+    /// <summary>Runs on the consensus thread. Set it before <see cref="Start"/>.</summary>
+    public Action<Effect.ChangeDropped> ChangeDropped { get; set; } = _ => { };
+
     private TimeProvider Time => opened.Runtime.Time;
 
     /// <summary>Starts all actors. Consensus starts after those that it drives, and introduces itself to them.</summary>
@@ -108,6 +111,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Verifier = current.Verifier,
             Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs, checksums]),
             Membership = _epochs.Known,
+            ChangeDropped = ChangeDropped,
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
             Backend = _backend,

@@ -16,7 +16,8 @@ internal sealed class CommandPool(
 {
     public Mempool Mempool => mempool;
 
-    public PendingChange Change { get; } = new(setup, tree, leadership, forwarding, salvage);
+    public PendingChange Change { get; } =
+        new(setup, tree, leadership, forwarding, salvage, new ChangeTrial(setup, safety, pacemaker, tree, mempool), outbox);
 
     /// <summary>Null without dissemination.</summary>
     public Disseminator? Lanes => forwarding.Lanes;
@@ -83,7 +84,7 @@ internal sealed class CommandPool(
             return [];
         if (pacemaker.View >= Salvage.FirstView && salvage.Decision is null)
             return [];
-        if (Change.Batch is { } change)
+        if (Change.Due is { } change)
             return [change];
         DropExpired(parent.Height.Next);
         return mempool.IsEmpty
@@ -143,7 +144,7 @@ internal sealed class CommandPool(
         // A replica that is not a validator takes no commands: it sees no commits, and would forward them forever.
         if (!FitsBlock(segment) || !setup.IsValidator)
             return false;
-        return EpochChange.IsChange(segment) ? Change.Take(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
+        return EpochChange.IsChange(segment) ? Change.Take(segment, arrived.PassedOn, arrived.ForwardedBy) : AddToMempool(segment, arrived);
     }
 
     // Rejects the batches of a peer that is no longer a validator, since it has no share of the mempool or of blocks.

@@ -1,25 +1,57 @@
 namespace HotStuff.Consensus;
 
 /// <summary>The epoch change that waits for a block.</summary>
-internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, SalvageRules salvage)
+internal sealed class PendingChange(
+    ProtocolSetup setup,
+    BlockTree tree,
+    Leadership leadership,
+    Forwarding forwarding,
+    SalvageRules salvage,
+    ChangeTrial trial,
+    Outbox outbox)
 {
+    // The other validators that have forwarded the pending draft, and so would vote for it.
+    private readonly HashSet<ReplicaId> _supporters = [];
+    private readonly DroppedDrafts _dropped = new();
+
     // Whether the change was submitted locally.
     private bool _isOwn;
     private SentCopies _copies = new();
+    private DraftSummary? _draft;
+    private (Digest Change, DraftSummary Draft)? _lastRead;
+
+    public Func<CommandSegment, DraftSummary> Summarize { get; set; } = change => new(change.BodyDigest, NeedsProgram: false);
 
     public CommandSegment? Batch { get; private set; }
 
     public bool IsPending => Batch is not null;
 
+    /// <summary>The change that a leader proposes now, if any.</summary>
+    public CommandSegment? Due =>
+        (IsOnTrial && trial.YieldsToCommands) || (NeedsSupporters && _supporters.Count + 1 < setup.Committee.Quorum) ? null : Batch;
+
+    /// <summary>The monotonic time. A host that supplies none gets no pause after a drop, because it would never end.</summary>
+    public TimeSpan? Now { get; set; }
+
+    /// <summary>The draft that got no quorum, until another change is pending.</summary>
+    public Digest? LastDropped { get; private set; }
+
+    // A salvage stays, because its views order nothing else.
+    private bool IsOnTrial => IsPending && salvage.Decision is null && !tree.IsEpochClosed;
+
+    // The one-round protocol must extend a block that f+1 replicas have voted for, so it could not drop the change after proposing it.
+    private bool NeedsSupporters => IsOnTrial && setup.Rules.CommitsInOneRound && _draft!.NeedsProgram;
+
     /// <summary>
     /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
     /// salvage replaces the pending change, which may be stuck.
     /// </summary>
-    public bool Take(CommandSegment change, bool isForwarded)
+    public bool Take(CommandSegment change, bool isForwarded, ReplicaId? sender)
     {
         // The change may have been verified in another epoch.
         if (tree.IsEpochClosed || EpochChange.NextOf(change) != setup.Committee.Epoch.Next)
             return false;
+        NoteSupporter(change, sender);
         var decision = EpochChange.SalvageOf(change);
         if (Batch is not null && Batch.BodyDigest != change.BodyDigest && (decision is null || decision.View <= salvage.Decision?.View))
             return false;
@@ -27,8 +59,18 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
             return true;
         if (decision is not null && !salvage.MayFollow(decision))
             return false;
+        if (_dropped.Rejects(DraftOf(change).Digest, Now))
+            return false;
+        if (Batch is null)
+        {
+            trial.Begin();
+            _supporters.Clear();
+        }
+
+        (_draft, LastDropped) = (DraftOf(change), null);
         (Batch, _isOwn, salvage.Views.Decision) = (change, !isForwarded, decision);
         _copies = new();
+        NoteSupporter(change, sender);
         Forward();
         return true;
     }
@@ -41,7 +83,7 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
     {
         if (Batch is not { } change || tree.IsEpochClosed)
             return;
-        if (_isOwn || salvage.Decision is not null)
+        if (_isOwn || NeedsSupporters || salvage.Decision is not null)
         {
             foreach (var peer in setup.Peers)
                 forwarding.ForwardChange(peer, change, _copies);
@@ -55,4 +97,26 @@ internal sealed class PendingChange(ProtocolSetup setup, BlockTree tree, Leaders
     }
 
     public void Drop() => Batch = null;
+
+    public void DropIfFailed()
+    {
+        if (!IsOnTrial || !trial.Update(Now ?? default, leadership.IsQuorumConnected))
+            return;
+        (Batch, LastDropped) = (null, _draft!.Digest);
+        outbox.Add(new Effect.ChangeDropped(setup.Committee.Epoch.Next, _draft.Digest, _dropped.Add(_draft.Digest, Now)));
+    }
+
+    // Peers repeat a change for as long as they hold it.
+    private DraftSummary DraftOf(CommandSegment change)
+    {
+        if (_lastRead?.Change != change.BodyDigest)
+            _lastRead = (change.BodyDigest, Summarize(change));
+        return _lastRead.Value.Draft;
+    }
+
+    private void NoteSupporter(CommandSegment change, ReplicaId? sender)
+    {
+        if (NeedsSupporters && sender is { } peer && setup.Committee.Contains(peer) && DraftOf(change) == _draft)
+            _supporters.Add(peer);
+    }
 }

@@ -31,6 +31,8 @@ internal sealed class Leadership(ProtocolSetup setup, SafetyRules safety, Pacema
     public bool IsLeaderDisconnected =>
         _disconnected.Count > 0 && (IsDisconnected(Leader) || (setup.Leaders.AllowsTakeover && IsDisconnected(NextProposer)));
 
+    public bool IsQuorumConnected => setup.Committee.Size - _disconnected.Count >= setup.Committee.Quorum;
+
     /// <summary>The regular leader of the view that a QC opens; null while the certified block is missing.</summary>
     public ReplicaId? LeaderAfter(QuorumCertificate certificate) =>
         tree.Find(certificate.Block) is { } block ? setup.Leaders.LeaderAfter(block) : null;

@@ -93,6 +93,9 @@ public sealed record NodeStatus
     /// <summary>The JSON of an epoch that was submitted and has not begun; null if there is none, or it was not requested.</summary>
     internal string? PendingEpoch { get; init; }
 
+    /// <summary>The digest of a draft that got no quorum, until the replica takes another change.</summary>
+    internal Digest? DroppedDraft { get; init; }
+
     /// <summary>Process uptime.</summary>
     public TimeSpan Uptime { get; init; }
 

@@ -72,7 +72,7 @@ public sealed partial class SimulatedReplica
             case Later later:
                 Schedule(later.After, () => Interpret(later.Effect));
                 break;
-            case Effect.RefuseCommands or Effect.Report or Effect.RecordWasOld or Effect.TrustRecord:
+            case Effect.RefuseCommands or Effect.Report or Effect.RecordWasOld or Effect.TrustRecord or Effect.ChangeDropped:
                 break;
             default:
                 throw new ArgumentException($"not an effect: {effect}", nameof(effect));

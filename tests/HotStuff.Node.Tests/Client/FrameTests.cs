@@ -108,6 +108,7 @@ public sealed class FrameTests
             Version = "14",
             RulesVersion = 37,
             PendingEpoch = "38",
+            DroppedDraft = Digest.Of([39]),
             Uptime = TimeSpan.FromMilliseconds(15),
             CpuSeconds = 16.5,
             RssBytes = 17,

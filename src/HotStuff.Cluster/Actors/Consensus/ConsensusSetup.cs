@@ -21,6 +21,8 @@ internal sealed record ConsensusSetup
 
     public required IMembershipSource Membership { get; init; }
 
+    public Action<Effect.ChangeDropped> ChangeDropped { get; init; } = _ => { };
+
     public required DriverSettings Driver { get; init; }
 
     public required IReplicaStore Store { get; init; }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -102,6 +103,16 @@ internal sealed class EpochOperations(
         return Withdrawal.TryVerify(encoded, current) is { } withdrawal
             ? Update(current, consensus, pending => pending.Withdraw(withdrawal))
             : $"only validators of epoch {current.Epoch.Number} can withdraw, and only drafts of epoch {current.Epoch.Next.Number}";
+    }
+
+    public void OnDropped(Effect.ChangeDropped dropped, IActorRef consensus)
+    {
+        system.Log.Warning("epoch {0} has not begun: {1}", dropped.Next.Number, PendingDraft.WhyDropped(dropped.Pause));
+        Update(epochs.Now.Current, consensus, pending =>
+        {
+            pending.NoteDropped(dropped.Draft, dropped.Pause, _time.GetElapsedTime(0));
+            return null;
+        });
     }
 
     /// <summary>Drops the pending draft when it expires, until the node stops.</summary>

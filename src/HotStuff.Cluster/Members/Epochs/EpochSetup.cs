@@ -84,6 +84,7 @@ internal sealed class EpochFactory(
         if (!isStart)
             options = options with { Pacemaker = options.Pacemaker with { StartTimeout = TimeSpan.Zero } };
         var replica = new Replica(configuration.Committee, rules, leaders, new RememberingSigner(signer, shares), options, recovered);
+        replica.SummarizeDrafts(change => NextEpoch.Summarize(change, configuration));
         return (new CurrentEpoch(configuration, verifier, signer), replica);
     }
 }

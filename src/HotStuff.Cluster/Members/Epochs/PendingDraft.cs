@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -24,6 +25,9 @@ internal sealed class PendingDraft(EpochConfiguration current)
     public EpochConfiguration Current => current;
 
     public EpochConfiguration? Next => _pending?.Epoch;
+
+    public static string WhyDropped(TimeSpan pause) =>
+        $"{EpochSubmission.Dropped}; replicas reject it for {pause.TotalMinutes:0} min after the drop";
 
     public bool IsWithdrawn(Digest draft) => _drafts.GetValueOrDefault(draft)?.IsWithdrawn == true;
 
@@ -53,14 +57,24 @@ internal sealed class PendingDraft(EpochConfiguration current)
         return null;
     }
 
-    /// <summary>Records that a change goes to consensus, which cannot give it back. Returns why it may not; null if it may.</summary>
+    /// <summary>Records that a change goes to consensus. Returns why it may not; null if it may.</summary>
     public string? Submit(NextEpoch next, TimeSpan now)
     {
         // A change that needs no invitation may begin although another one is pending.
         if (Offer(next, now) is { } why && IsWithdrawn(next.Digest))
             return why;
-        Remember(next.Digest).IsSubmitted = true;
+        var draft = Remember(next.Digest);
+        if (draft.Dropped is var (at, pause) && now < at + pause)
+            return WhyDropped(pause);
+        draft.IsSubmitted = true;
         return null;
+    }
+
+    /// <summary>Records that consensus has given a change back. It can then be withdrawn, or submitted again after the pause.</summary>
+    public void NoteDropped(Digest digest, TimeSpan pause, TimeSpan now)
+    {
+        var draft = Remember(digest);
+        (draft.IsSubmitted, draft.Dropped) = (false, (now, pause));
     }
 
     /// <summary>Counts a verified withdrawal. Returns what is missing; null if the draft is withdrawn.</summary>
@@ -114,6 +128,8 @@ internal sealed class PendingDraft(EpochConfiguration current)
         public bool IsApproved { get; set; }
 
         public bool IsSubmitted { get; set; }
+
+        public (TimeSpan At, TimeSpan Pause)? Dropped { get; set; }
 
         public bool IsWithdrawn { get; set; }
     }

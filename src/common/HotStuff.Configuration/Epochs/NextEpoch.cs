@@ -217,6 +217,15 @@ public sealed class NextEpoch
         }
     }
 
+    /// <summary>Reads a verified change, without validating its keys again.</summary>
+    internal static DraftSummary Summarize(CommandSegment change, EpochConfiguration current)
+    {
+        var terms = EpochFile.DecodeTerms(JsonFields.Parse("the change", EpochChange.ConfigurationOf(change)));
+        return new DraftSummary(
+            Digest.Of(EpochFile.Canonical(terms)),
+            terms.StateMachineVersion > current.StateMachineVersion || terms.Limits.StateMachine != current.Limits.StateMachine);
+    }
+
     /// <summary>Encodes the epoch change command within the current epoch's limits.</summary>
     public CommandSegment ToChange(ProtocolLimits limits)
     {

@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
             "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
             "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
-            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLBCAoL",
+            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLYCAoL",
             "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
             "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
             "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
@@ -112,25 +112,26 @@ namespace HotStuff.ClientProtocol {
             "Cg9wZWVyX2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRlc19yZWNlaXZl",
             "ZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBIdChVjbGllbnRf",
             "Ynl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEoBBIVCg1ydWxl",
-            "c192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSDQoFZXBv",
-            "Y2gYPCABKAQSFAoMb25seV9mb2xsb3dzGD0gASgIEg0KBWZsb29yGD4gASgE",
-            "EhkKEWhpZ2hlc3RfY2VydGlmaWVkGD8gASgMEhMKC3JlbWVtYmVyaW5nGEAg",
-            "ASgIEhAKCHN0b3BwaW5nGEEgASgIEhEKCWNvbmRpdGlvbhhCIAEoDRIUCgxz",
-            "bG93X21lbWJlcnMYQyADKA0SEQoJaHVuZ19raW5kGEYgASgNEhEKCWh1bmdf",
-            "bmFtZRhHIAEoCRITCgtodW5nX21lbWJlchhIIAEoCRITCgtodW5nX2hlaWdo",
-            "dBhJIAEoBCIbCgpFcG9jaEJlZ2FuEg0KBWVwb2NoGAEgASgEIiEKEEhhbmRv",
-            "dmVyc1JlcXVlc3QSDQoFc2luY2UYASABKAQiHAoJSGFuZG92ZXJzEg8KB2Vu",
-            "Y29kZWQYASADKAwiPgoMUHJvcG9zZUVwb2NoEgoKAmlkGAEgASgEEg4KBmNo",
-            "YW5nZRgCIAEoDBISCgp3aXRoZHJhd2FsGAMgASgMIiwKDUVwb2NoUHJvcG9z",
-            "ZWQSCgoCaWQYASABKAQSDwoHcHJvYmxlbRgCIAEoCSItCg5BZGRyZXNzTm90",
-            "aWNlcxIKCgJpZBgBIAEoBBIPCgdlbmNvZGVkGAIgAygMIu0BCg1CYWNrdXBS",
-            "ZXF1ZXN0EjEKBGtpbmQYASABKA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3Vw",
-            "UmVxdWVzdC5LaW5kEg8KB3N1YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgE",
-            "EhAKCGFyZ3VtZW50GAQgASgMInYKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
-            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
-            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
-            "RBAHIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEgAygMEhEKCWlzX2Rlbmll",
-            "ZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJvdG9jb2xiBnByb3RvMw=="));
+            "c192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSFQoNZHJv",
+            "cHBlZF9kcmFmdBg5IAEoDBINCgVlcG9jaBg8IAEoBBIUCgxvbmx5X2ZvbGxv",
+            "d3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0aWZpZWQY",
+            "PyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcYQSABKAgS",
+            "EQoJY29uZGl0aW9uGEIgASgNEhQKDHNsb3dfbWVtYmVycxhDIAMoDRIRCglo",
+            "dW5nX2tpbmQYRiABKA0SEQoJaHVuZ19uYW1lGEcgASgJEhMKC2h1bmdfbWVt",
+            "YmVyGEggASgJEhMKC2h1bmdfaGVpZ2h0GEkgASgEIhsKCkVwb2NoQmVnYW4S",
+            "DQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgB",
+            "IAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3Nl",
+            "RXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3",
+            "YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9i",
+            "bGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2VzEgoKAmlkGAEgASgEEg8KB2Vu",
+            "Y29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVlc3QSMQoEa2luZBgBIAEoDjIj",
+            "LmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1ZXN0LktpbmQSDwoHc3ViamVj",
+            "dBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoIYXJndW1lbnQYBCABKAwidgoE",
+            "S2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRIRU5USUNBVEUQARIOCgpDSEVD",
+            "S1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVDSFVOSxAEEgkKBVBBR0VTEAUS",
+            "CgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAciLwoLQmFja3VwUmVwbHkSDQoF",
+            "cGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIgASgIQhqqAhdIb3RTdHVmZi5D",
+            "bGllbnRQcm90b2NvbGIGcHJvdG8z"));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -158,7 +159,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -8599,6 +8600,7 @@ namespace HotStuff.ClientProtocol {
       flushes_ = other.flushes_;
       rulesVersion_ = other.rulesVersion_;
       pendingEpoch_ = other.pendingEpoch_;
+      droppedDraft_ = other.droppedDraft_;
       epoch_ = other.epoch_;
       onlyFollows_ = other.onlyFollows_;
       floor_ = other.floor_;
@@ -9099,6 +9101,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "dropped_draft" field.</summary>
+    public const int DroppedDraftFieldNumber = 57;
+    private pb::ByteString droppedDraft_ = pb::ByteString.Empty;
+    /// <summary>
+    /// the digest of a draft that got no quorum, until the replica takes another change
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString DroppedDraft {
+      get { return droppedDraft_; }
+      set {
+        droppedDraft_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
     /// <summary>Field number for the "epoch" field.</summary>
     public const int EpochFieldNumber = 60;
     private ulong epoch_;
@@ -9322,6 +9339,7 @@ namespace HotStuff.ClientProtocol {
       if (Flushes != other.Flushes) return false;
       if (RulesVersion != other.RulesVersion) return false;
       if (PendingEpoch != other.PendingEpoch) return false;
+      if (DroppedDraft != other.DroppedDraft) return false;
       if (Epoch != other.Epoch) return false;
       if (OnlyFollows != other.OnlyFollows) return false;
       if (Floor != other.Floor) return false;
@@ -9379,6 +9397,7 @@ namespace HotStuff.ClientProtocol {
       if (Flushes != 0UL) hash ^= Flushes.GetHashCode();
       if (RulesVersion != 0) hash ^= RulesVersion.GetHashCode();
       if (PendingEpoch.Length != 0) hash ^= PendingEpoch.GetHashCode();
+      if (DroppedDraft.Length != 0) hash ^= DroppedDraft.GetHashCode();
       if (Epoch != 0UL) hash ^= Epoch.GetHashCode();
       if (OnlyFollows != false) hash ^= OnlyFollows.GetHashCode();
       if (Floor != 0UL) hash ^= Floor.GetHashCode();
@@ -9557,6 +9576,10 @@ namespace HotStuff.ClientProtocol {
       if (PendingEpoch.Length != 0) {
         output.WriteRawTag(194, 3);
         output.WriteString(PendingEpoch);
+      }
+      if (DroppedDraft.Length != 0) {
+        output.WriteRawTag(202, 3);
+        output.WriteBytes(DroppedDraft);
       }
       if (Epoch != 0UL) {
         output.WriteRawTag(224, 3);
@@ -9762,6 +9785,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(194, 3);
         output.WriteString(PendingEpoch);
       }
+      if (DroppedDraft.Length != 0) {
+        output.WriteRawTag(202, 3);
+        output.WriteBytes(DroppedDraft);
+      }
       if (Epoch != 0UL) {
         output.WriteRawTag(224, 3);
         output.WriteUInt64(Epoch);
@@ -9929,6 +9956,9 @@ namespace HotStuff.ClientProtocol {
       if (PendingEpoch.Length != 0) {
         size += 2 + pb::CodedOutputStream.ComputeStringSize(PendingEpoch);
       }
+      if (DroppedDraft.Length != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeBytesSize(DroppedDraft);
+      }
       if (Epoch != 0UL) {
         size += 2 + pb::CodedOutputStream.ComputeUInt64Size(Epoch);
       }
@@ -10086,6 +10116,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.PendingEpoch.Length != 0) {
         PendingEpoch = other.PendingEpoch;
+      }
+      if (other.DroppedDraft.Length != 0) {
+        DroppedDraft = other.DroppedDraft;
       }
       if (other.Epoch != 0UL) {
         Epoch = other.Epoch;
@@ -10290,6 +10323,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 450: {
             PendingEpoch = input.ReadString();
+            break;
+          }
+          case 458: {
+            DroppedDraft = input.ReadBytes();
             break;
           }
           case 480: {
@@ -10510,6 +10547,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 450: {
             PendingEpoch = input.ReadString();
+            break;
+          }
+          case 458: {
+            DroppedDraft = input.ReadBytes();
             break;
           }
           case 480: {
@@ -12509,4 +12550,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 841bf0c615183212f0edb3f9d9cc1d96129a34db2818692779e258789048f9e9 src/network/HotStuff.ClientProtocol/proto/client.proto
+// 8bc9a94eb0bc8ed830ddbbfeb2039587114645a05f1ec9366129d697b7029e33 src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -148,6 +148,13 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
     /// <summary>Installs version 2 of the rules on one replica after the other, and activates it.</summary>
     private async Task UpgradeAsync()
     {
+        // A restore can return to version 1 after all replicas have installed version 2.
+        if (world.Plan.ActivatesEarly && Current.Committee.MaxFaulty > 0 && world.Nodes.All(node => node.Version == 1))
+        {
+            await Owners.ChangeAsync("version 2, too early", DraftUpgrade(), new EarlyActivation(world, dice).RunAsync);
+            return;
+        }
+
         foreach (var node in world.Nodes.Where(node => !node.HasLeft))
         {
             world.Note($"version 2 is installed on {node.Id}");
@@ -156,8 +163,13 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             await Process.Delay(dice.Between(Pause, 3 * Pause));
         }
 
+        await Owners.ChangeAsync("version 2", DraftUpgrade());
+    }
+
+    private NextEpoch DraftUpgrade()
+    {
         // The owners follow the review's advice, unless that would change the clients' rights.
         var limits = Current.Limits.TypedFormat == 2 ? Current.Limits with { TypedFormat = 3 } : null;
-        await Owners.ChangeAsync("version 2", NextEpoch.Draft(Current, limits: limits, stateMachineVersion: 2));
+        return NextEpoch.Draft(Current, limits: limits, stateMachineVersion: 2);
     }
 }

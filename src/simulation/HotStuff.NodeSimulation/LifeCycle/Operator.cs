@@ -185,7 +185,8 @@ internal sealed class Operator
     }
 
     /// <summary>Collects the approvals of all but a hostile member, and proposes the epoch until it has begun.</summary>
-    public async Task ChangeAsync(string what, NextEpoch next)
+    /// <remarks><paramref name="approved"/> runs between these two steps.</remarks>
+    public async Task ChangeAsync(string what, NextEpoch next, Func<NextEpoch, Task>? approved = null)
     {
         if (_world.Member is { } member)
         {
@@ -198,6 +199,8 @@ internal sealed class Operator
         var epoch = next.Configuration.Epoch;
         _world.Note($"the operators propose epoch {epoch.Number}: {what}");
         _epochs.Add(next.Configuration);
+        if (approved is not null)
+            await approved(next);
         if (_world.Member is { } submitter && _world.Plan.Tactics.HasFlag(Tactics.Padding))
             await submitter.Drafts.SubmitPaddedAsync(next, _epochs[^2].Limits);
         var submission = new EpochSubmission(_world.OptionsOf(_process), next, AnswerBound);

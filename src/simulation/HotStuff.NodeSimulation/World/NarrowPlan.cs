@@ -23,7 +23,7 @@ internal sealed record NarrowPlan
     /// <summary>A replica that is down for the first third of the load, and then catches up beside it.</summary>
     public int? Absent { get; init; }
 
-    /// <summary>Turns some plans into narrow ones. These are the last draws of a plan, so the other seeds are unaffected.</summary>
+    /// <summary>Turns some plans into narrow ones. These draws come late in a plan, so the other seeds are unaffected.</summary>
     public static NodePlan Draw(Dice dice, NodeSpec spec, NodePlan plan)
     {
         // Such a run takes as long as ten others.

@@ -105,6 +105,9 @@ internal sealed record NodePlan
 
     public Mishap Mishap { get; init; }
 
+    /// <summary>Whether an upgrade begins with an <see cref="EarlyActivation"/>.</summary>
+    public bool ActivatesEarly { get; init; }
+
     public bool LosesEpochs => Mishap is Mishap.LostEpoch or Mishap.RepeatedRestore;
 
     private bool HasDisaster => Faults.Any(fault =>
@@ -175,7 +178,8 @@ internal sealed record NodePlan
             Mishap = spec.Service is null && dice.Chance(700) ? dice.Pick(Enum.GetValues<Mishap>()) : Mishap.None,
             LostEpochs = dice.Between(1, 2),
         };
-        return NarrowPlan.Draw(dice, spec, plan);
+        plan = NarrowPlan.Draw(dice, spec, plan);
+        return plan with { ActivatesEarly = NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(250) };
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Narrow is not null ? SimulatedDefaults : SimulatedDefaults with

@@ -42,6 +42,34 @@ public sealed class EpochSubmissionTests
     }
 
     [Fact]
+    public async Task Validators_that_lack_the_new_rules_are_named_even_if_they_leave_or_join()
+    {
+        var next = Approved(NextEpoch.Draft(Current, Admission.Configuration.Validators, stateMachineVersion: 2), 0, 1, 2);
+        var upgraded = Report() with { RulesVersion = 2 };
+
+        _replicas.Status = new ChainStatus(Current, [upgraded, upgraded, Report(), Report()]);
+        Assert.Matches("^the binary of r2, r3 does not support version 2 of the rules.*2 replicas would vote", (await SubmitAsync(next)).Reason);
+        _replicas.Status = new ChainStatus(Current, [upgraded, upgraded, Report(), upgraded]);
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(next)).Stage);
+        _replicas.Status = _replicas.Status with { Followers = [new Follower(next.Configuration.Validators[3], Report())] };
+        Assert.Matches("^the binary of r2, r4 .*would stop without r2, r4", (await SubmitAsync(next)).Reason);
+    }
+
+    [Theory]
+    [InlineData(true, 0, 1)]
+    [InlineData(false, 0)]
+    [InlineData(false, 2, 3)]
+    public async Task A_change_counts_as_dropped_if_more_than_f_of_those_that_accepted_it_say_so(bool isDropped, params int[] reporting)
+    {
+        var submission = new EpochSubmission(_replicas, Plain);
+        _replicas.Problems = [null, null, EpochSubmission.Dropped, EpochSubmission.Dropped];
+        await submission.ProposeAsync(TimeSpan.Zero, default);
+        _replicas.Status = new(Current, [.. Enumerable.Range(0, 4).Select(i => Report() with { DroppedDraft = reporting.Contains(i) ? Plain.Digest : Admission.Digest })]);
+
+        Assert.Equal(isDropped ? EpochStage.Dropped : EpochStage.Submitted, (await submission.WaitAsync(TimeSpan.Zero, default)).Stage);
+    }
+
+    [Fact]
     public async Task One_replica_that_claims_to_lack_epochs_prevents_none()
     {
         _replicas.Status = _replicas.Status with { WithoutEpochs = [new(3)] };

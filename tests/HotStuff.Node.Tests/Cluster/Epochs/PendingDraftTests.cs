@@ -88,6 +88,20 @@ public sealed class PendingDraftTests
     }
 
     [Fact]
+    public void A_dropped_change_can_be_submitted_after_its_pause_or_withdrawn()
+    {
+        var (pause, draft) = (TimeSpan.FromMinutes(1), NextEpoch.Summarize(Approved(_first, 1, 2, 3).ToChange(Limits), Current).Digest);
+        _pending.NoteDropped(draft, pause, default);
+
+        Assert.Matches("^the change was dropped.* for 1 min", _pending.Submit(Approved(_first, 0, 1, 2), pause / 2));
+        Assert.Null(_pending.Submit(Approved(_first, 0, 1, 2), pause));
+
+        _pending.NoteDropped(draft, pause, pause);
+        Withdraw(3);
+        Assert.Null(Withdraw(1));
+    }
+
+    [Fact]
     public void A_flood_of_withdrawals_evicts_only_those_of_its_sender()
     {
         Withdraw(3);

@@ -144,6 +144,9 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
             case Effect.RefuseCommands:
                 setup.Gateway.Tell(effect);
                 break;
+            case Effect.ChangeDropped dropped:
+                setup.ChangeDropped(dropped);
+                break;
             case Effect.EnteredView entered:
                 OnViewEntered(entered);
                 break;

@@ -56,7 +56,7 @@ internal sealed class EpochSubmitCommand : HostCommand
         var waited = proposed.Status.Configuration.Epoch <= epoch.Epoch ? await submission.WaitAsync(bound, cancellationToken) : null;
         if (waited is { Stage: not EpochStage.Begun } failed)
         {
-            throw new ProblemException(failed.Stage == EpochStage.Superseded
+            throw new ProblemException(failed.Stage is EpochStage.Superseded or EpochStage.Dropped
                 ? failed.Reason!
                 : $"{failed.Reason}; hotstuff epoch status shows the state of the replicas");
         }
