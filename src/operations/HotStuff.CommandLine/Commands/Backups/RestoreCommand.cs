@@ -1,7 +1,6 @@
 using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Cluster;
-using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.Storage;
 

@@ -1,6 +1,5 @@
 using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
