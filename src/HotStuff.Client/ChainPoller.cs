@@ -19,7 +19,7 @@ public sealed class ChainPoller(IHotStuffClient client)
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private int _singleSteps;
-    private Task<IReadOnlyList<NodeStatus?>>? _status;
+    private Task<Height>? _status;
     private Subscription? _subscription;
     private long? _subscribedAt;
 
@@ -90,6 +90,16 @@ public sealed class ChainPoller(IHotStuffClient client)
         }
     }
 
+    /// <summary>A height that an honest replica has reached. Unlike that of a query, faulty replicas cannot keep it low.</summary>
+    internal static async Task<Height> RecentHeightAsync(IHotStuffClient client, CancellationToken cancellation)
+    {
+        var replicas = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);
+        return replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
+    }
+
+    /// <summary>Continues as after a query for this height.</summary>
+    internal void StartAt(Height height) => (UpTo, Reached) = (height, height);
+
     /// <summary>Replicas that decline are not asked again with every query.</summary>
     private void Subscribe(bool isRenewal)
     {
@@ -106,13 +116,12 @@ public sealed class ChainPoller(IHotStuffClient client)
     {
         _singleSteps = reached > UpTo.Next ? 0 : _singleSteps + 1;
         if (_singleSteps >= MaxSingleSteps)
-            _status ??= client.StatusAsync(includeDigest: false, StatusBound, CancellationToken.None);
+            _status ??= RecentHeightAsync(client, CancellationToken.None);
         if (_status is { IsCompleted: true } request)
         {
             _status = null;
             _singleSteps = 0;
-            var replicas = await request;
-            var reported = replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
+            var reported = await request;
             reached = reported > reached ? reported : reached;
         }
 

@@ -182,6 +182,21 @@ public sealed class TypedClient
     public IAsyncEnumerable<Change> ChangesFromAsync(Height height, CancellationToken cancellationToken = default) =>
         FollowAsync(() => ChangeReader.From(_client, height), cancellationToken);
 
+    /// <summary>
+    /// Keeps a copy of all tables, until canceled: lists their rows, and then follows the changes. It lists them again if the feed cannot
+    /// continue the copy, for example after a restore. Each update is confirmed by f+1 replicas. The subscription survives their outages.
+    /// </summary>
+    /// <param name="position">The <see cref="CopyUpdate.Position"/> that is stored with the copy; null or empty for a new copy.</param>
+    /// <param name="cancellationToken">Ends the enumeration.</param>
+    /// <exception cref="FormatException">The text is not a position.</exception>
+    /// <exception cref="HotStuffClientException">
+    /// The rows must be listed, but the client has a <see cref="ChangeFilter"/>, or the replicas are too old.
+    /// </exception>
+    public IAsyncEnumerable<CopyUpdate> CopyAsync(string? position = null, CancellationToken cancellationToken = default) =>
+        CopyPosition.TryParse(position, out var start)
+            ? CopyFromAsync(start, cancellationToken)
+            : throw new FormatException("The position is not from a CopyUpdate. Pass null to start a new copy.");
+
     /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
     public async Task TickAsync(CancellationToken cancellationToken = default)
     {
@@ -201,6 +216,17 @@ public sealed class TypedClient
                 cancellation.ThrowIfCancellationRequested();
                 yield return change;
             }
+        }
+    }
+
+    private async IAsyncEnumerable<CopyUpdate> CopyFromAsync(CopyPosition start, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var reader = new CopyReader(_client, start);
+        while (true)
+        {
+            await CallerContext.LeaveAsync();
+            cancellation.ThrowIfCancellationRequested();
+            yield return await reader.NextAsync(cancellation);
         }
     }
 

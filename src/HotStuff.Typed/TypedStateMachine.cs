@@ -22,6 +22,7 @@ public abstract class TypedStateMachine
 
     private readonly TypedViews _views;
     private readonly RequestLabels _labels;
+    private readonly UndoLog _undo;
     private readonly ChangeWriter _changes;
     private readonly FeedPages _feed;
     private readonly VersionStarter _versions;
@@ -38,12 +39,13 @@ public abstract class TypedStateMachine
         _views = new TypedViews(this, State.Store);
         _labels = new RequestLabels(GetType().Name, Declarations);
         State.Budget.Counted = (name, operations, budget) => _labels.ReportOperations(name, operations, budget, State.Clock.Time);
-        _changes = new ChangeWriter(Declarations, State);
+        _undo = new UndoLog(State);
+        _changes = new ChangeWriter(Declarations, State, _undo);
         _feed = new FeedPages(this, State);
         var handlers = new HandlerRunner(this, Declarations, State, _changes, Failures);
         _versions = new VersionStarter(this, Declarations, State, _changes, Failures, _views);
         _timers = new TimerQueue(State, handlers, _views, _labels);
-        _queries = new QueryPath(this, State, handlers, _feed);
+        _queries = new QueryPath(this, State, handlers, _feed, new RowPages(Declarations, State, _undo));
         _commands = new CommandPath(State, _versions, _timers, handlers, _queries);
     }
 
@@ -143,9 +145,17 @@ public abstract class TypedStateMachine
 
     IStateSnapshot IStateMachine.BeginSnapshot() => State.Store.BeginSnapshot();
 
-    void IStateMachine.Restore(ReadOnlySpan<byte> snapshot) => State.Store.Restore(snapshot);
+    void IStateMachine.Restore(ReadOnlySpan<byte> snapshot)
+    {
+        _undo.Clear();
+        State.Store.Restore(snapshot);
+    }
 
-    void IStateMachine.Restore(Stream snapshot) => State.Store.Restore(snapshot);
+    void IStateMachine.Restore(Stream snapshot)
+    {
+        _undo.Clear();
+        State.Store.Restore(snapshot);
+    }
 
     Digest IStateMachine.Digest() => State.Store.Digest();
 
@@ -159,7 +169,11 @@ public abstract class TypedStateMachine
 
     uint IStoredMachine.TakeWritesChecksum() => _changes.TakeChecksum();
 
-    void IStoredMachine.OnRestored(Height height) => Due.Forget();
+    void IStoredMachine.OnRestored(Height height)
+    {
+        _undo.Clear();
+        Due.Forget();
+    }
 
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
         _queries.TryRead(next, query, result);

@@ -45,6 +45,22 @@ internal sealed class EventPage
     public static byte[] IdOf(ChangePosition position, IHotStuffClient client) =>
         Encoding.ASCII.GetBytes($"id: {(MayHavePositions(client) ? position : new ChangePosition(position.Number, history: 0))}\n");
 
+    public static void WriteRows(Utf8JsonWriter json, IReadOnlyList<RowChange> rows)
+    {
+        json.WriteStartArray("rows");
+        foreach (var row in rows)
+        {
+            json.WriteStartObject();
+            json.WriteString("table", row.Table);
+            WriteJson(json, "key", row.Key.Span);
+            if (!row.IsRemoved)
+                WriteJson(json, "row", row.Row.Span);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
     public ChangePosition PositionOf(long number) => _positions[number - After - 1];
 
     public ReadOnlyMemory<byte> TextAfter(long number) => number == After ? _text : _text.AsMemory(_ends[number - After - 1]);
@@ -78,22 +94,6 @@ internal sealed class EventPage
         if (change.Rows is { } rows)
             WriteRows(json, rows);
         json.WriteEndObject();
-    }
-
-    private static void WriteRows(Utf8JsonWriter json, IReadOnlyList<RowChange> rows)
-    {
-        json.WriteStartArray("rows");
-        foreach (var row in rows)
-        {
-            json.WriteStartObject();
-            json.WriteString("table", row.Table);
-            WriteJson(json, "key", row.Key.Span);
-            if (!row.IsRemoved)
-                WriteJson(json, "row", row.Row.Span);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
     }
 
     private static void WriteJson(Utf8JsonWriter json, string name, ReadOnlySpan<byte> value)

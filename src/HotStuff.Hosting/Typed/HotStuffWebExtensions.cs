@@ -81,12 +81,8 @@ public static class HotStuffWebExtensions
         ArgumentNullException.ThrowIfNull(routes);
         var options = routes.ServiceProvider.GetRequiredService<IOptions<HotStuffClientOptions>>();
         // The host reports a wrong setting when it starts, so none is read before.
-        var limits = new Lazy<StreamLimits>(() =>
-        {
-            var created = new StreamLimits(options.Value.MaxStreams ?? StreamLimits.DefaultMaxStreams);
-            routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(created.Dispose);
-            return created;
-        });
+        var limits = LimitsOf(
+            routes, () => new(options.Value.MaxStreams ?? StreamLimits.DefaultMaxStreams, $"{ClientSection.Name}:MaxStreams"));
         return routes.MapGet(pattern, (HttpContext http, string? after, bool? positionEvents) =>
                 ChangeStream.ServeAsync(http, after, positionEvents ?? false, limits.Value))
             .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
@@ -94,4 +90,27 @@ public static class HotStuffWebExtensions
             .ProducesProblem(StatusCodes.Status403Forbidden)
             .ProducesProblem(StatusCodes.Status410Gone);
     }
+
+    /// <summary>
+    /// Serves <see cref="TypedClient.CopyAsync"/> as server-sent events, to at most 16 subscribers: <c>data</c> is a
+    /// <see cref="CopyUpdate"/> as JSON. The stream continues after the position in the header <c>Last-Event-ID</c> or the parameter
+    /// <c>after</c>, or else starts a new copy.
+    /// </summary>
+    /// <remarks>It exposes all rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    public static IEndpointConventionBuilder MapCopy(this IEndpointRouteBuilder routes, string pattern)
+    {
+        ArgumentNullException.ThrowIfNull(routes);
+        var limits = LimitsOf(routes, () => new(CopyStream.MaxStreams));
+        return routes.MapGet(pattern, (HttpContext http, string? after) => CopyStream.ServeAsync(http, after, limits.Value))
+            .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
+            .ProducesProblem(StatusCodes.Status400BadRequest)
+            .ProducesProblem(StatusCodes.Status403Forbidden);
+    }
+
+    private static Lazy<StreamLimits> LimitsOf(IEndpointRouteBuilder routes, Func<StreamLimits> create) => new(() =>
+    {
+        var created = create();
+        routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(created.Dispose);
+        return created;
+    });
 }

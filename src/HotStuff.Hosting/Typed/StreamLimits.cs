@@ -1,7 +1,7 @@
 namespace HotStuff.Hosting;
 
 /// <summary>Bounds the streams of one endpoint: their number, their own queries, and the memory of their own pages. Thread-safe.</summary>
-internal sealed class StreamLimits(int maxStreams) : IDisposable
+internal sealed class StreamLimits(int maxStreams, string? setting = null) : IDisposable
 {
     public const int DefaultMaxStreams = 4096;
 
@@ -12,8 +12,6 @@ internal sealed class StreamLimits(int maxStreams) : IDisposable
     private readonly OrderedDictionary<CancellationTokenSource, int> _held = [];
     private int _streams;
     private long _heldBytes;
-
-    public int MaxStreams => maxStreams;
 
     /// <summary>For the queries that check a subscriber's position.</summary>
     public QuerySlots Opening { get; } = new();
@@ -82,6 +80,8 @@ internal sealed class StreamLimits(int maxStreams) : IDisposable
                 _heldBytes -= bytes;
         }
     }
+
+    public override string ToString() => setting is null ? $"limit {maxStreams}" : $"limit {maxStreams}, {setting}";
 
     public void Dispose()
     {

@@ -114,14 +114,15 @@ public sealed record ChangeCaller(string Authority, string Name)
 public sealed class ChangesGoneException : HotStuffException
 {
     private ChangesGoneException(string problem)
-        : base($"{problem}: read the state with ReadWithNumberAsync, and continue after its number")
-    {
-    }
+        : base($"{problem}: read the state with ReadWithNumberAsync, and continue after its number, or copy the tables with CopyAsync") =>
+        Problem = problem;
 
     /// <summary>
     /// True if the chain lacks changes that the subscriber has seen, for example after a restore. False if it is too far behind.
     /// </summary>
     public bool IsOtherHistory { get; private init; }
+
+    internal string Problem { get; }
 
     internal static ChangesGoneException Dropped(string wanted) => new($"the replicas no longer keep the changes {wanted}");
 

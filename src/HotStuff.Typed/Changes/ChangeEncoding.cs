@@ -115,6 +115,35 @@ internal sealed class ChangeEncoding(Declarations declarations)
         ? [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name), BeforeOwnerName, .. Encoding.UTF8.GetBytes(grant.OwnerName)]
         : [.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)];
 
+    public static void WriteRow(IBufferWriter<byte> rows, ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> row)
+    {
+        var writer = new CanonicalWriter(rows.GetSpan((3 * 4) + table.Length + key.Length + row.Length));
+        WriteSized(ref writer, table);
+        WriteSized(ref writer, key);
+        WriteSized(ref writer, row);
+        rows.Advance(writer.Length);
+    }
+
+    /// <summary>Reads rows up to the end of the bytes.</summary>
+    public static List<RowChange> ReadRows(ref CanonicalReader reader)
+    {
+        var rows = new List<RowChange>();
+        while (!reader.Failed && reader.Remaining > 0)
+        {
+            var table = Encoding.ASCII.GetString(reader.Take(reader.Int32()));
+            rows.Add(new RowChange(table, key: reader.Take(reader.Int32()).ToArray(), row: reader.Take(reader.Int32()).ToArray()));
+        }
+
+        return rows;
+    }
+
+    public static byte[] JsonOf(KeyFormat format, ReadOnlySpan<byte> key)
+    {
+        using var json = JsonBuffer.Rent();
+        format.WriteJson(ref key, json.Writer);
+        return json.ToArray();
+    }
+
     /// <summary>Encodes a change with the rows that <paramref name="state"/> is about to commit.</summary>
     public byte[] Encode(MachineState state, ChangeCause cause, byte[] caller, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
@@ -175,14 +204,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         var extent = reader.Byte();
         if (extent is not (AllRows or SomeRows))
             return NoRows;
-        var rows = new List<RowChange>();
-        while (!reader.Failed && reader.Remaining > 0)
-        {
-            var table = Encoding.ASCII.GetString(reader.Take(reader.Int32()));
-            rows.Add(new RowChange(table, key: reader.Take(reader.Int32()).ToArray(), row: reader.Take(reader.Int32()).ToArray()));
-        }
-
-        change.Rows = rows;
+        change.Rows = ReadRows(ref reader);
         return extent;
     }
 
@@ -202,23 +224,11 @@ internal sealed class ChangeEncoding(Declarations declarations)
             var table = written.Key[..nameLength];
             var key = JsonOf(declarations.KeyFormatOf(table), written.Key[(nameLength + 1)..]);
             var row = written.IsRemoval ? [] : written.Value;
-            var length = (3 * 4) + table.Length + key.Length + row.Length;
-            if (_rows.WrittenCount + length > MaxRowBytes)
+            if (_rows.WrittenCount + (3 * 4) + table.Length + key.Length + row.Length > MaxRowBytes)
                 return false;
-            var writer = new CanonicalWriter(_rows.GetSpan(length));
-            WriteSized(ref writer, table);
-            WriteSized(ref writer, key);
-            WriteSized(ref writer, row);
-            _rows.Advance(length);
+            WriteRow(_rows, table, key, row);
         }
 
         return true;
-    }
-
-    private static byte[] JsonOf(KeyFormat format, ReadOnlySpan<byte> key)
-    {
-        using var json = JsonBuffer.Rent();
-        format.WriteJson(ref key, json.Writer);
-        return json.ToArray();
     }
 }

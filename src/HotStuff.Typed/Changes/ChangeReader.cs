@@ -36,6 +36,12 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
         // A query sees this client's commands. Without one, a faulty replica could pass off any old height as the current one.
         await client.SubmitAsync(Envelope.Tick, cancellation);
         var height = (await client.QueryAsync(new PageRequest(long.MaxValue, 0, 0).Write(), cancellation)).Height;
+        return await AfterBlockAsync(client, height, cancellation);
+    }
+
+    /// <summary>Returns a reader after the changes up to a height.</summary>
+    public static async Task<ChangeReader> AfterBlockAsync(IHotStuffClient client, Height height, CancellationToken cancellation)
+    {
         var request = new PageRequest(PageRequest.Last, height.Next.Number, 0, History: 0);
         var last = (await client.QueryAsync(request.Write(), height, cancellation)).Result;
         return last.Span is [(byte)AnswerKind.NotUnderstood]
@@ -83,6 +89,21 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             }
         }
     }
+
+    /// <summary>Returns the next changes up to a height that the chain has reached, possibly none. It does not retry.</summary>
+    /// <inheritdoc cref="NextAsync" path="/exception"/>
+    public async Task<List<Change>> NextUpToAsync(Height height, CancellationToken cancellation)
+    {
+        var request = _next with { UpTo = height.Number };
+        var answer = await client.QueryAsync(request.Write(), height, cancellation);
+        (var changes, HasMore) = PageOf(await SettleAsync(answer.Result, request, cancellation), request);
+        if (changes is [.., var last])
+            _next = _next with { After = last.Number, History = last.Position.History };
+        return changes;
+    }
+
+    /// <summary>Keeps replicas below this height from responding to the next query, which would take a command to settle.</summary>
+    public void NoteReached(Height height) => _poller.StartAt(height);
 
     private static (List<Change> Changes, bool HasMore) PageOf(ReadOnlyMemory<byte> answer, PageRequest request) => answer.Span switch
     {

@@ -1,7 +1,7 @@
 namespace HotStuff.Typed;
 
 /// <summary>Commits the writes of the rules, and adds them to the change feed.</summary>
-internal sealed class ChangeWriter(Declarations declarations, MachineState state)
+internal sealed class ChangeWriter(Declarations declarations, MachineState state, UndoLog undo)
 {
     private readonly ChangeEncoding _encoding = new(declarations);
     private uint _checksum;
@@ -11,6 +11,7 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
         var change = state.Format.EncodeChange(_encoding, cause, call, answer);
         if (state.Clock.Phase == VersionPhase.Indexing)
             new NewIndexes(declarations, state).FollowCommand();
+        undo.Add(change.Length);
         CommitUnlisted();
         state.Format.MakeRoomInFeed(change, cause);
         Journal.Add(state.Store, ref state.Clock, change);

@@ -114,7 +114,7 @@ internal static class Journal
         return reader.Failed ? null : (changes, hasMore);
     }
 
-    private static AnswerKind? ProblemOf(EntryStore store, in Clock clock, PageRequest request)
+    public static AnswerKind? ProblemOf(EntryStore store, in Clock clock, PageRequest request)
     {
         if (request.After < 0)
             return clock.LastDropped > 0 && request.From <= clock.DroppedHeight ? AnswerKind.Gone : null;

@@ -20,12 +20,14 @@ internal readonly record struct PageRequest(long After, long From, long UpTo, lo
     /// <summary>Requests only the last change below the height <see cref="From"/>.</summary>
     public const long Last = -2;
 
+    public const int MaxBytes = Bytes + 8;
+
     private const int Bytes = 3 * 8;
 
     /// <summary>The only topic of the typed change feed.</summary>
     public static byte[] Topic { get; } = default(PageRequest).Write();
 
-    public static bool IsLength(int length) => length is Bytes or Bytes + 8;
+    public static bool IsLength(int length) => length is Bytes or MaxBytes;
 
     public static PageRequest Read(ReadOnlySpan<byte> body)
     {

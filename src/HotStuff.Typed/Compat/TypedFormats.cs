@@ -35,6 +35,9 @@ internal sealed class TypedFormats(MachineState state, IServiceRules rules)
     public static JsonRules JsonRulesOfIndex(MachineState state, int since) =>
         since > state.Clock.VersionBeforeFormat3 ? state.JsonRules : state.FormatRulesOf(2).JsonIn(state.Version);
 
+    /// <summary>False in epochs of format 1.</summary>
+    public static bool HasRowsInFeed(in QueryContext context) => context.SeparatesAuthorities;
+
     /// <summary>In epochs of format 1, the rules do not see the caller of a query that is not ordered.</summary>
     public static ClientGrant? CallerOf(in QueryContext context, RequestKind kind) =>
         context.SeparatesAuthorities || kind == RequestKind.Changes ? context.Grant : null;

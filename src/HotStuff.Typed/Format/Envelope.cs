@@ -73,7 +73,7 @@ internal readonly ref struct Envelope
     /// <summary>The last block time at which the command may run, in Unix milliseconds.</summary>
     public long Deadline { get; private init; }
 
-    /// <summary>The call, or the <see cref="PageRequest"/>.</summary>
+    /// <summary>The call, the <see cref="PageRequest"/> or the <see cref="RowsRequest"/>.</summary>
     public ReadOnlySpan<byte> Body { get; private init; }
 
     public bool IsCommand => Kind is RequestKind.Command or RequestKind.NamedCommand;
@@ -91,7 +91,8 @@ internal readonly ref struct Envelope
         },
         RequestKind.Query when IsCall(bytes[1..]) => new() { Kind = RequestKind.Query, Body = bytes[1..] },
         RequestKind.Tick when bytes.Length == 1 => new() { Kind = RequestKind.Tick },
-        RequestKind.Changes when PageRequest.IsLength(bytes.Length - 1) => new() { Kind = RequestKind.Changes, Body = bytes[1..] },
+        RequestKind.Changes when PageRequest.IsLength(bytes.Length - 1) || RowsRequest.Is(bytes[1..]) =>
+            new() { Kind = RequestKind.Changes, Body = bytes[1..] },
         _ => default,
     };
 

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace HotStuff.Typed;
 
 /// <summary>Answers queries: from the current state, in place of an ordered read, or in a block.</summary>
-internal sealed class QueryPath(IServiceRules rules, MachineState state, HandlerRunner handlers, FeedPages feed)
+internal sealed class QueryPath(IServiceRules rules, MachineState state, HandlerRunner handlers, FeedPages feed, RowPages rows)
 {
     /// <summary>Leaves room for the framing of a result.</summary>
     public const int MaxReadBytes = ClientTable.MaxLongBytes - 1024;
@@ -18,6 +18,8 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
             result.Write(OwnersQuery.Answer(state.Owners));
         else if (state.IsMigrating || isTooEarly)
             result.Write([(byte)AnswerKind.Migrating]);
+        else if (request.Kind == RequestKind.Changes && RowsRequest.Is(request.Body))
+            ListRows(context, RowsRequest.Read(request.Body), result);
         else if (request.Kind == RequestKind.Changes)
             feed.Write(PageRequest.Read(request.Body), result);
         else
@@ -80,6 +82,17 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
         {
             return refusal.Message;
         }
+    }
+
+    private void ListRows(in QueryContext context, RowsRequest request, IBufferWriter<byte> result)
+    {
+        if (!TypedFormats.HasRowsInFeed(context))
+            result.Write(Envelope.Answer(AnswerKind.Failed, "the changes of typed format 1 have no rows: raise the chain's typed format"));
+        // A filter may rely on hiding whole changes, so its test of rows does not say who may see a row.
+        else if (state.Caller is { } grant && feed.FiltersFor(grant))
+            result.Write(Envelope.Answer(AnswerKind.Denied, "listing rows needs a grant for which ChangeFilterFor returns null"));
+        else
+            rows.Write(request, result);
     }
 
     private byte[] Run(ReadOnlySpan<byte> call) =>

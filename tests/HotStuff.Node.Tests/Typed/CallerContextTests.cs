@@ -102,6 +102,7 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => client.TickAsync(Token));
         await CallAsync(type, () => client.GetOwnersAsync(Token));
         await CallAsync(type, () => FirstOf(client.ChangesAsync(0, Token)));
+        await CallAsync(type, () => FirstOf(client.CopyAsync(null, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesAfterAsync(default, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesFromAsync(Height.Genesis.Next, Token)));
 
@@ -111,7 +112,7 @@ public sealed class CallerContextTests : IDisposable
             await CallAsync(type, () => Task.WhenAll(changes.MoveNextAsync().AsTask(), client.SendAsync(pay, cancellationToken: Token)));
         await CallAsync(type, () => changes.DisposeAsync().AsTask());
 
-        Task<bool> FirstOf(IAsyncEnumerable<Change> feed) => feed.GetAsyncEnumerator(Token).MoveNextAsync().AsTask();
+        Task<bool> FirstOf<T>(IAsyncEnumerable<T> feed) => feed.GetAsyncEnumerator(Token).MoveNextAsync().AsTask();
     }
 
     private async Task DisposeSynchronouslyAsync(ReconnectingClient client)
