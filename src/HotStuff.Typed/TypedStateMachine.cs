@@ -78,6 +78,8 @@ public abstract class TypedStateMachine
 
     internal RuleFailures Failures { get; } = new();
 
+    internal ChangeWriter Changes => _changes;
+
     internal DueWork Due => State.Due;
 
     /// <summary>Simulations lower it, so that their small tables take several blocks.</summary>

@@ -12,16 +12,31 @@ internal sealed class InspectedReplica(IActorRef executor, Inspector inspector, 
 
     /// <summary>Lists one page. Also returns the height of the state or block that it shows.</summary>
     /// <exception cref="InspectionException">The view cannot be shown.</exception>
-    public async Task<(Height Height, Listing Page)> ListAsync(ViewRequest request, CancellationToken cancellation) =>
-        request.View == InspectedView.Block
-            ? (new Height(request.BlockHeight), request.List(inspector, store))
-            : await ReadAsync(state => request.List(state, store), cancellation);
+    public async Task<(Height Height, Listing Page)> ListAsync(ViewRequest request, CancellationToken cancellation) => request.View switch
+    {
+        InspectedView.Block => (new Height(request.BlockHeight), request.List(inspector, store)),
+        InspectedView.History => await ListHistoryAsync(request.Rows!, new Paging(request.Limit, request.Cursor), cancellation),
+        _ => await ReadAsync(state => request.List(state, store), cancellation),
+    };
 
     /// <summary>Runs a function between two blocks. Also returns the height of the state that it saw.</summary>
     public async Task<(Height Height, T Value)> ReadAsync<T>(Func<Inspector, T> view, CancellationToken cancellation)
     {
         using var bound = new Deadline(AnswerBound, time, cancellation);
         return await executor.Ask<(Height, T)>(new Inspect(state => (state.Height, view(state.Inspector))), bound.Token);
+    }
+
+    private async Task<(Height Height, Listing Page)> ListHistoryAsync(RowSelection rows, Paging paging, CancellationToken cancellation)
+    {
+        var page = new HistoryPage(paging);
+        for (Height? first = null; ;)
+        {
+            var (height, slice) = await ReadAsync(state => state.History(rows, paging with { Cursor = page.Next }), cancellation);
+            first ??= height;
+            page.Add(slice);
+            if (page.IsComplete)
+                return (first.Value, page.Listing);
+        }
     }
 }
 

@@ -16,12 +16,13 @@ internal enum InspectedView
     Refusals,
     Storage,
     Unmigrated,
+    History,
 }
 
 /// <summary>Asks for one page of a view.</summary>
 internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor = null)
 {
-    /// <summary>For <see cref="InspectedView.Rows"/>.</summary>
+    /// <summary>For <see cref="InspectedView.Rows"/> and <see cref="InspectedView.History"/>.</summary>
     public RowSelection? Rows { get; init; }
 
     /// <summary>For <see cref="InspectedView.Block"/>.</summary>
@@ -42,6 +43,7 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
             InspectedView.Timers => state.Machine.Timers(paging),
             InspectedView.Unmigrated => state.Machine.Unmigrated(paging),
             InspectedView.Changes => state.Changes(paging),
+            InspectedView.History => History(state, paging),
             InspectedView.Storage => state.Storage(),
             InspectedView.Refusals => state.Refusals(Caller, paging),
             _ => state.Commands(store.FindCommitted(new Height(BlockHeight)) ?? throw NoBlock(store), paging),
@@ -56,6 +58,14 @@ internal sealed record ViewRequest(InspectedView View, int Limit, string? Cursor
         ["rowType"] = table.Row,
         ["indexes"] = new JsonArray([.. table.Indexes.Select(index => JsonValue.Create(index))]),
     };
+
+    private Listing History(Inspector state, Paging paging)
+    {
+        var page = new HistoryPage(paging);
+        while (!page.IsComplete)
+            page.Add(state.History(Rows!, paging with { Cursor = page.Next }));
+        return page.Listing;
+    }
 
     private InspectionException NoBlock(IReplicaStore store) => new($"there is no block at height {BlockHeight}: "
         + (store.OldestHeight > store.CommittedHeight

@@ -81,11 +81,14 @@ internal sealed class Inspector
     }
 
     /// <summary>Lists changes, newest first.</summary>
-    public Listing Changes(Paging paging)
-    {
-        var (page, names) = (Machine.Changes(paging), Names());
-        return page with { Items = page.Items.Select(change => WithMember(change, names)) };
-    }
+    public Listing Changes(Paging paging) => WithMembers(Machine.Changes(paging), Names());
+
+    /// <inheritdoc cref="MachineViews.History"/>
+    public Listing History(RowSelection rows, Paging paging) => WithMembers(Machine.History(rows, paging), Names());
+
+    /// <inheritdoc cref="MachineViews.WatchHistory"/>
+    public void WatchHistory(RowSelection rows, Action<JsonObject> changed) =>
+        Machine.WatchHistory(rows, change => changed(WithMember(change, Names())));
 
     /// <summary>The name and arguments of a client's command.</summary>
     public (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) =>
@@ -116,6 +119,9 @@ internal sealed class Inspector
         return caller == member || caller == refused.Authority || caller == refused.Caller
             || (refused.Session is { } session && (caller == session.ToHex() || caller == session.ToString()));
     }
+
+    private static Listing WithMembers(Listing page, OwnerNames names) =>
+        page with { Items = page.Items.Select(item => WithMember(item, names)) };
 
     private static JsonObject WithMember(JsonObject item, OwnerNames names)
     {

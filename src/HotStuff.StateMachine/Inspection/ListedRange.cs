@@ -27,6 +27,8 @@ internal sealed record ListedRange(byte[] First, byte[] Limit)
         entry => Convert.ToHexStringLower(entry.Key),
         entry => describe(entry.Key, entry.Value));
 
+    public bool HasAny(IEntries entries) => Scan(entries, maxValueBytes: 0).Any();
+
     private static bool IsBelow(byte[] key, byte[] other) => key.AsSpan().SequenceCompareTo(other) < 0;
 
     private ListedRange After(Paging paging)

@@ -58,6 +58,15 @@ internal class MachineViews(IStateMachine machine)
 
     public virtual Listing Changes(Paging paging) => throw Lacks("changes", "a TypedStateMachine");
 
+    /// <summary>The changes of some rows in one slice of the feed, whatever the limit. <see cref="HistoryPage"/> joins slices.</summary>
+    public virtual Listing History(RowSelection rows, Paging paging) => throw Lacks("changes", "a TypedStateMachine");
+
+    /// <summary>Reports each later change of some rows while it is executed.</summary>
+    public virtual void WatchHistory(RowSelection rows, Action<JsonObject> changed) => throw Lacks("changes", "a TypedStateMachine");
+
+    /// <summary>The rows of a change; null if the feed lacks them.</summary>
+    public virtual JsonArray? RowsOfChange(long number) => null;
+
     /// <summary>The shares of an epoch's members in the stored responses of a typed service.</summary>
     public virtual IReadOnlyList<ResponseShare> ResponseShares(Consensus.ProtocolLimits chain) => [];
 

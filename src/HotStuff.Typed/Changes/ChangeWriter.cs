@@ -6,25 +6,35 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
     private readonly ChangeEncoding _encoding = new(declarations);
     private uint _checksum;
 
+    /// <summary>Called before each commit with its number in the feed or 0, its cause, its call and its response.</summary>
+    public Action<long, ChangeCause, ReadOnlySpan<byte>, ReadOnlySpan<byte>>? Committing { get; set; }
+
     public void CommitChange(ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
         var change = state.Format.EncodeChange(_encoding, cause, call, answer);
         if (state.Clock.Phase == VersionPhase.Indexing)
             new NewIndexes(declarations, state).FollowCommand();
         undo.Add(change.Length);
-        CommitUnlisted();
+        Committing?.Invoke(state.Clock.LastChange + 1, cause, call, answer);
+        Commit();
         state.Format.MakeRoomInFeed(change, cause);
         Journal.Add(state.Store, ref state.Clock, change);
         state.LastRun = (WasRepeated: false, state.Clock.LastChange);
     }
 
-    /// <summary>Commits writes that subscribers do not see.</summary>
+    /// <summary>Commits writes of a version's start that subscribers do not see.</summary>
     public void CommitUnlisted()
     {
-        _checksum = state.Tables.AppendChanges(_checksum);
-        state.Tables.Commit();
+        Committing?.Invoke(0, ChangeCause.VersionStart, VersionStarter.CallOf(state.Version), "null"u8);
+        Commit();
     }
 
     /// <inheritdoc cref="IStoredMachine.TakeWritesChecksum"/>
     public uint TakeChecksum() => Interlocked.Exchange(ref _checksum, 0);
+
+    private void Commit()
+    {
+        _checksum = state.Tables.AppendChanges(_checksum);
+        state.Tables.Commit();
+    }
 }

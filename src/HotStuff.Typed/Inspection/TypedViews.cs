@@ -36,8 +36,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 
     public override Listing Rows(RowSelection rows, Paging paging)
     {
-        var table = AllTables.FirstOrDefault(table => table.Name == rows.Table)
-            ?? throw NoTable(rows.Table, DeclaredTables);
+        var table = TableOf(rows);
         if (rows.Index is not null)
             return RowsByIndex(table, rows, paging);
         return RangeOf(rows, table.Prefix, table.KeyFormat, $"table {table.Name}")
@@ -92,6 +91,27 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         return all.From(OwnKeys.Of(OwnEntry.Change, Clock.Read(store).LastDropped)).List(store.Entries, paging, DescribeChange);
     }
 
+    public override Listing History(RowSelection rows, Paging paging)
+    {
+        var (changes, next) = HistoryOf(rows).SearchFeed(below: paging.Number ?? long.MaxValue);
+        return new Listing(changes.Select(Describe), next is { } number ? Paging.CursorAt(number) : null);
+    }
+
+    public override void WatchHistory(RowSelection rows, Action<JsonObject> changed)
+    {
+        var history = HistoryOf(rows);
+        machine.Changes.Committing = (number, cause, call, answer) =>
+        {
+            if (history.FindPending(number, cause, call, answer) is { } change)
+                changed(Describe(change));
+        };
+    }
+
+    public override JsonArray? RowsOfChange(long number) =>
+        store.Entries.TryGet(OwnKeys.Of(OwnEntry.Change, number), out var bytes) && ChangeEncoding.TryRead(number, bytes)?.Rows is { } rows
+            ? new JsonArray([.. rows.Select(DescribeRow)])
+            : null;
+
     public override (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => Envelope.Read(command) switch
     {
         { Kind: RequestKind.Tick } => ("timer-tick", null),
@@ -139,6 +159,15 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         _ => "command",
     };
 
+    private ITable TableOf(RowSelection rows) =>
+        AllTables.FirstOrDefault(table => table.Name == rows.Table) ?? throw NoTable(rows.Table, DeclaredTables);
+
+    private RowHistory HistoryOf(RowSelection rows)
+    {
+        var table = TableOf(rows);
+        return new RowHistory(machine.State, table, ParseKey(table.Prefix, table.KeyFormat, $"table {table.Name}", rows.Key!));
+    }
+
     private Listing RowsByIndex(ITable table, RowSelection rows, Paging paging)
     {
         var index = table.Indexes.FirstOrDefault(index => index.Declaration.Name == rows.Index)
@@ -161,21 +190,32 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
     }
 
     // Keys are prefix-free, so a whole key matches only itself, and the first parts of a key match all keys that have them.
-    private static ListedRange RangeOf(RowSelection rows, byte[] prefix, KeyFormat format, string place) =>
+    private ListedRange RangeOf(RowSelection rows, byte[] prefix, KeyFormat format, string place) =>
         rows.Within(ListedRange.StartingWith(prefix), text => ParseKey(prefix, format, place, text), key => KeyValueCommand.EndOf(key));
 
-    private static byte[] ParseKey(byte[] prefix, KeyFormat format, string place, string text)
+    private byte[] ParseKey(byte[] prefix, KeyFormat format, string place, string text)
     {
-        var key = new ArrayBufferWriter<byte>();
-        try
+        var key = TryEncode(bytes => format.Parse(text, bytes));
+        // A string key may itself look like JSON, so one that exists takes precedence.
+        if (text is ['{' or '"', ..] && IsJson(text) && (key is null || !ListedRange.StartingWith(key).HasAny(store.Entries)))
+            key = TryEncode(bytes => format.ParseJson(JsonElement.Parse(text), bytes));
+        return key ?? throw InspectionException.Usage($"the key is '{text}'; allowed in the {place}: {format.Name}");
+
+        bool IsJson(string given) => TryEncode(_ => JsonElement.Parse(given)) is not null;
+
+        byte[]? TryEncode(Action<IBufferWriter<byte>> parse)
         {
-            format.Parse(text, key);
-            return [.. prefix, .. key.WrittenSpan];
-        }
-        catch (Exception exception) when (exception is FormatException or OverflowException or ArgumentException or JsonException
-            or InvalidOperationException)
-        {
-            throw InspectionException.Usage($"the key is '{text}'; allowed in the {place}: {format.Name}");
+            var bytes = new ArrayBufferWriter<byte>();
+            try
+            {
+                parse(bytes);
+                return [.. prefix, .. bytes.WrittenSpan];
+            }
+            catch (Exception exception) when (exception is FormatException or OverflowException or ArgumentException or JsonException
+                or InvalidOperationException)
+            {
+                return null;
+            }
         }
     }
 
@@ -205,20 +245,22 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         var number = OwnKeys.NumberOf(key);
         if (stored.IsTruncated || ChangeEncoding.TryRead(number, stored.Bytes) is not { } change)
             return Shown.Marked(new JsonObject { ["number"] = number, ["height"] = ChangeEncoding.HeightOf(stored.Bytes) }, stored);
-        return new JsonObject
-        {
-            ["number"] = number,
-            ["height"] = change.Height.Number,
-            ["time"] = Shown.Time(change.Time),
-            ["kind"] = KindOf(change.Cause),
-            ["caller"] = change.Caller?.Name,
-            ["authority"] = change.Caller?.Authority,
-            ["name"] = change.Name,
-            ["command"] = Shown.Json(change.Command.Span),
-            ["response"] = Shown.Json(change.Answer.Span),
-            ["rows"] = change.Rows is { } rows ? new JsonArray([.. rows.Select(DescribeRow)]) : null,
-        };
+        return Describe(change);
     }
+
+    private JsonObject Describe(Change change) => new()
+    {
+        ["number"] = change.Number > 0 ? change.Number : null,
+        ["height"] = change.Height.Number,
+        ["time"] = Shown.Time(change.Time),
+        ["kind"] = KindOf(change.Cause),
+        ["caller"] = change.Caller?.Name,
+        ["authority"] = change.Caller?.Authority,
+        ["name"] = change.Name,
+        ["command"] = Shown.Json(change.Command.Span),
+        ["response"] = Shown.Json(change.Answer.Span),
+        ["rows"] = change.Rows is { } rows ? new JsonArray([.. rows.Select(DescribeRow)]) : null,
+    };
 
     private JsonObject DescribeRow(RowChange row) => new()
     {

@@ -5,6 +5,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace HotStuff.Typed;
 
@@ -50,6 +51,10 @@ internal abstract class KeyFormat
 
     /// <summary>Encodes a key as an operator types it. A composite key may lack its last parts. Invalid text throws.</summary>
     public abstract void Parse(string text, IBufferWriter<byte> bytes);
+
+    /// <summary>Like <see cref="Parse"/>, for a key as the JSON of a row or of the change feed has it.</summary>
+    public virtual void ParseJson(JsonElement json, IBufferWriter<byte> bytes) =>
+        Parse(json.ValueKind == JsonValueKind.String ? json.GetString()! : json.GetRawText(), bytes);
 
     /// <summary>Writes the leading parts of a composite key.</summary>
     public virtual void WriteLeading(ReadOnlySpan<object> leading, IBufferWriter<byte> bytes) =>
@@ -110,6 +115,14 @@ internal abstract class KeyFormat
             : type == typeof(DateTimeOffset) ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal)
             : long.Parse(text, CultureInfo.InvariantCulture),
             bytes);
+
+        public override void ParseJson(JsonElement json, IBufferWriter<byte> bytes)
+        {
+            if (type == typeof(char) && json.ValueKind == JsonValueKind.String && json.GetString() is [var letter])
+                Write(letter, bytes);
+            else
+                base.ParseJson(json, bytes);
+        }
     }
 
     private sealed class Identifier : KeyFormat
@@ -254,13 +267,35 @@ internal abstract class KeyFormat
 
         public override void Parse(string text, IBufferWriter<byte> bytes)
         {
-            string[] given = text.StartsWith('[') ? [.. JsonElement.Parse(text).EnumerateArray().Select(TextOf)] : [text];
-            if (given.Length > parts.Length)
+            if (text.StartsWith('['))
+                ParseJson(JsonElement.Parse(text), bytes);
+            else
+                parts[0].Format.Parse(text, bytes);
+        }
+
+        public override void ParseJson(JsonElement json, IBufferWriter<byte> bytes)
+        {
+            var given = json.ValueKind switch
+            {
+                JsonValueKind.Array => [.. json.EnumerateArray()],
+                JsonValueKind.Object => LeadingPartsIn(json),
+                _ => [json],
+            };
+            if (given.Count > parts.Length)
                 throw new FormatException("The key has too many parts.");
             foreach (var (part, one) in parts.Zip(given))
-                part.Format.Parse(one, bytes);
+                part.Format.ParseJson(one, bytes);
+        }
 
-            static string TextOf(JsonElement part) => part.ValueKind == JsonValueKind.String ? part.GetString()! : part.GetRawText();
+        /// <summary>Beside a whole key, other properties are ignored. Beside its first parts, they are probably misspelled.</summary>
+        private List<JsonElement> LeadingPartsIn(JsonElement record)
+        {
+            var given = record.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.OrdinalIgnoreCase);
+            var leading = constructor.GetParameters().Select(NameOf).TakeWhile(given.ContainsKey).Select(name => given[name]).ToList();
+            return leading.Count == Math.Min(parts.Length, given.Count) ? leading : throw new FormatException("A part is missing.");
+
+            string NameOf(ParameterInfo part) =>
+                constructor.DeclaringType!.GetProperty(part.Name!)?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? part.Name!;
         }
 
         private static string Describe(Part part, ParameterInfo parameter) => $"{parameter.Name}: {part.Format.Name}";

@@ -8,6 +8,9 @@ internal sealed class VersionStarter(
 {
     private bool HasBegun => state.VersionBegun >= state.Context.Version;
 
+    public static byte[] CallOf(int version) =>
+        Envelope.Call(Change.VersionStart, Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{version}}}")));
+
     /// <summary>Does the block's share of the work, and returns the size of its writes.</summary>
     public long Step()
     {
@@ -74,7 +77,7 @@ internal sealed class VersionStarter(
             return;
         }
 
-        var call = Envelope.Call(Change.VersionStart, Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{version}}}")));
+        var call = CallOf(version);
         changes.CommitChange(ChangeCause.VersionStart, call, "null"u8);
         views.ReportOwn(ChangeCause.VersionStart, state.Context, call, Envelope.Answer(AnswerKind.Answer, "null"));
     }

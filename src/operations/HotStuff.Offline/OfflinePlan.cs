@@ -9,6 +9,7 @@ namespace HotStuff.Offline;
 [JsonDerivedType(typeof(DescriptionPlan), "description")]
 [JsonDerivedType(typeof(DrillPlan), "drill")]
 [JsonDerivedType(typeof(ExportPlan), "export")]
+[JsonDerivedType(typeof(HistoryPlan), "history")]
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]
 internal abstract record OfflinePlan(string GenesisFile)
 {

@@ -51,6 +51,8 @@ public sealed class ExportTests
             ["command ok 1", "command ok 2", "version ok 3", "timer ok 4", "timer refused ", "command repeated "],
             lines.Select(line => $"{line["kind"]} {line["outcome"]} {line["change"]}"));
         Assert.Equal(chain.Machine.ChangesOf().Select(change => change.Name), lines.Take(4).Select(line => (string?)line["name"]));
+        Assert.Equal([0, 0, 0, 1, null, null], lines.Select(line => line["rows"]?.AsArray().Count));
+        Assert.Equal("twin", (string?)lines[3]["rows"]![0]!["row"]!["mail"]);
         Assert.All(lines[2..5], line => Assert.Null(line["session"] ?? line["requestId"]));
     }
 

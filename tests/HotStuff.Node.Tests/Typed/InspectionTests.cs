@@ -159,6 +159,8 @@ public sealed class InspectionTests
         var block = await ItemsAsync($"inspect block {refusals[0]!["height"]}");
 
         Assert.Equal(5, (int?)(await ItemsAsync("inspect rows items -k tea")).Single()!["row"]!["count"]);
+        Assert.Equal(["alpha till Stock"], (await ItemsAsync("inspect history items -k tea")).Select(one => $"{one!["member"]} {one["caller"]} {one["name"]}"));
+        Assert.True((await Assert.ThrowsAsync<CommandProblemException>(() => ItemsAsync("inspect history items"))).IsUsage);
         Assert.Equal(["holds 0", "items 1"], (await ItemsAsync("inspect tables")).Select(table => $"{table!["table"]} {table["rows"]}"));
         Assert.Equal(
             [

@@ -82,6 +82,9 @@ public sealed class AuctionsWebTests : IDisposable
         var byKind = (await File.ReadAllLinesAsync(commands)).ToLookup(line => (string?)JsonNode.Parse(line)!["kind"]);
         Assert.Equal(byKind["command"], ofClients.Output.TrimEnd().Split('\n'));
         Assert.Contains(await File.ReadAllLinesAsync(commands), line => JsonNode.Parse(line)!["code"]?.ToString() == "NoSuchLot");
+        string[] history = ["inspect", _folder.File("archive"), "--genesis", chain[^1], "--program", Program, "history", "lots", "-k", lot, "-n", "1"];
+        Assert.Matches("(?s)timer +CloseLot.* -c 1", (await HotStuffProcess.RunAsync(history)).Succeeded());
+        Assert.Matches("(?s)command +OpenLot.*no other changes", (await HotStuffProcess.RunAsync([.. history, "-c", "1"])).Succeeded());
         var counter = Path.Combine(Checkout.OutputOf("samples/Counter"), "Counter.dll");
         Assert.Matches(
             """^hotstuff: block \d+, command \d, OpenLot\{"item":"vase",.*, the new result is NotUnderstood$""",

@@ -12,14 +12,17 @@ internal sealed class InspectCommand : FileCommand
 {
     private const string NameOneMachine = "name the chain's state machine with either --program FILE, --key-value or --machine NAME";
 
-    private readonly Argument<string> _backup = new("BACKUP") { Description = "A file from 'hotstuff backup'; - for standard input" };
+    private readonly Argument<string> _backup = new("BACKUP")
+    {
+        Description = "A file from 'hotstuff backup'; - for standard input. For history, also the directory of an archive",
+    };
 
     // A variadic argument captures unknown options, so the view's options pass through.
     private readonly Argument<string[]> _view = new("VIEW")
     {
         Arity = ArgumentArity.ZeroOrMore,
         Description =
-            "tables, rows TABLE, timers, changes, storage, block HEIGHT, refusals or unmigrated, "
+            "tables, rows TABLE, history TABLE, timers, changes, storage, block HEIGHT, refusals or unmigrated, "
                 + "with the options of 'hotstuff pbm help inspect'",
     };
 
@@ -34,18 +37,22 @@ internal sealed class InspectCommand : FileCommand
     private readonly Option<string?> _export = NewOption.FileOrPipe(
         "--export", "Writes the whole view, or the rows of all tables, to a new file as JSON Lines; - for standard output");
 
+    private readonly Option<string[]> _archives = NewOption.RepeatableText(
+        "--archive", "For history: an archive that continues the backup or the first archive; repeatable", "DIR");
+
     public InspectCommand()
         : base("inspect", "Verifies a backup offline, and lists or exports its tables, timers, changes, blocks and refusals.")
     {
         Arguments.Add(_backup);
         Arguments.Add(_view);
-        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export);
+        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export, _archives);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff inspect shop.backup --program Shop.dll tables",
         "hotstuff inspect shop.backup --program Shop.dll --export rows.jsonl",
+        "hotstuff inspect ./archive --program Shop.dll history orders -k 17",
         "hotstuff inspect store.backup --key-value rows entries -k greeting",
     ];
 
@@ -60,14 +67,16 @@ internal sealed class InspectCommand : FileCommand
             throw ProblemException.Usage($"there is no backup file '{backup}'; to inspect a running replica, use 'hotstuff pbm inspect'");
         var words = arguments.GetValue(_view) ?? [];
         var request = words is [] && arguments.IsGiven(_export) ? null : RequestOf(words);
+        var isArchive = request is { View: InspectedView.History } && Directory.Exists(backup);
+        var archives = ArchivesOf(isArchive ? backup : null, arguments.GetValue(_archives) ?? [], request);
         var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         if (program is null)
             machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
-        backup = Path.GetFullPath(await files.BackupAsync(backup));
-        OfflinePlan plan = export is null
-            ? new InspectionPlan(genesis, backup, request!)
-            : new ExportPlan(genesis, backup, request, export);
+        var file = isArchive ? null : Path.GetFullPath(await files.BackupAsync(backup));
+        OfflinePlan plan = request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
+            : export is null ? new InspectionPlan(genesis, file!, request!)
+            : new ExportPlan(genesis, file!, request, export);
         var report = program is not null
             ? await program.RunAsync(plan, cancellationToken)
             : (plan with { Progress = files.Progress }).Run(BuiltInMachines.Create(machine));
@@ -79,8 +88,19 @@ internal sealed class InspectCommand : FileCommand
         }
 
         var page = JsonNode.Parse(report, documentOptions: new() { MaxDepth = Shown.MaxDepth })!;
-        OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request!, page), arguments.GetValue(_json));
+        var auditedFrom = archives is [] ? null : file is null ? "genesis" : "the backup";
+        OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request!, page, auditedFrom), arguments.GetValue(_json));
         return ExitCode.Ok;
+    }
+
+    private static string[] ArchivesOf(string? first, string[] others, ViewRequest? request)
+    {
+        var archives = first is null ? others : [first, .. others];
+        if (Array.Find(archives, archive => !Directory.Exists(archive)) is { } missing)
+            throw ProblemException.Usage($"there is no directory '{missing}'; allowed: a replica's hotstuff.archive-directory, or a copy");
+        return archives is [] || request is { View: InspectedView.History }
+            ? Array.ConvertAll(archives, Path.GetFullPath)
+            : throw ProblemException.Usage("--archive works only with the view history");
     }
 
     private static ViewRequest RequestOf(string[] words)

@@ -56,7 +56,8 @@ internal sealed class ServiceProgram
 
         static bool IsFromOlderVersion(string line) => line.Contains("offline-file", StringComparison.OrdinalIgnoreCase)
             || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase)
-            || line.Contains("discriminator id 'description'", StringComparison.Ordinal);
+            || line.Contains("discriminator id 'description'", StringComparison.Ordinal)
+            || line.Contains("discriminator id 'history'", StringComparison.Ordinal);
 
         string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
             + (plan is DescriptionPlan || Settings.Count > 0 ? "" : "; if its Program.cs needs the node's settings, pass --settings FILE");

@@ -38,7 +38,10 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         return Audit(genesis, new KnownEpochs(genesis, backup.Epochs.Since(Epoch.Genesis)), backup.Committed, execution: null);
     }
 
-    public override string Run(IStateMachine machine)
+    public override string Run(IStateMachine machine) => Execute(machine, prepare: _ => { }).Report;
+
+    /// <summary>Runs the audit, and also returns its last height. <paramref name="prepare"/> is called before the first block.</summary>
+    public (string Report, Height Height) Execute(IStateMachine machine, Action<Inspector> prepare)
     {
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
@@ -49,11 +52,12 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine, Progress);
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
         state.Observer = export;
+        prepare(state.Inspector);
         state.Guard.SkipsReadsOf = _ => export is null || SkipsReads;
         using var entries = state.Stored is { } stored ? new ScratchEntries(stored.Store, MaxMemoryBytes) : null;
         var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, entries));
         file?.Complete();
-        return report;
+        return (report, state.Height);
     }
 
     // The backup may be older than the trusted epochs, because the archive connects it to them.

@@ -93,6 +93,8 @@ internal sealed class CommandExport : IExecutionObserver, IDisposable
             _json.WriteNumber("change", number);
         else
             _json.WriteNull("change");
+        _json.WritePropertyName("rows");
+        JsonSerializer.Serialize(_json, change is null ? null : Views.RowsOfChange(change.Value), Shown.Compact);
     }
 
     private void EndLine()

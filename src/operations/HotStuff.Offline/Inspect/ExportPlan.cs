@@ -53,7 +53,7 @@ internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewReq
             var page = request.List(backup.State.Inspector, backup.Store, maxItemBytes: int.MaxValue);
             foreach (var item in page.Items)
             {
-                if (request.Rows is { } rows)
+                if (request is { View: InspectedView.Rows, Rows: { } rows })
                     item.Insert(0, "table", rows.Table);
                 yield return item;
             }

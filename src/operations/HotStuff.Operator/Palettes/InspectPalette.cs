@@ -33,6 +33,7 @@ internal sealed class InspectPalette : ICommandPalette
         View("rows", "TABLE", "Lists a table's rows in key order", Index, Key, From, Before, Reverse, Limit, Cursor),
         View("timers", operand: null, "Lists the pending timers, the next one first", Limit, Cursor),
         View("changes", operand: null, "Lists the recent changes, newest first", Limit, Cursor),
+        View("history", "TABLE", "Lists who changed a row, when, and with which command, newest first", Key, Limit, Cursor),
         View("storage", operand: null, "Lists how much of the storage quota each member uses, largest first"),
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
         View("refusals", operand: null, "Lists recent refusals with caller and reason, newest first", Caller, Limit, Cursor),
@@ -43,20 +44,23 @@ internal sealed class InspectPalette : ICommandPalette
     public static ViewRequest RequestOf(string command, CommandArguments arguments)
     {
         var view = Enum.Parse<InspectedView>(command, ignoreCase: true);
+        if (view == InspectedView.History && arguments.Text(Key) is null)
+            throw CommandProblemException.Usage($"inspect history needs the row's key: add {Key.Name} KEY");
         return new ViewRequest(view, arguments.Number(Limit, DefaultLimit, 1, Paging.MaxLimit), arguments.Text(Cursor))
         {
-            Rows = view == InspectedView.Rows ? RowsOf(arguments) : null,
+            Rows = view is InspectedView.Rows or InspectedView.History ? RowsOf(arguments) : null,
             BlockHeight = view == InspectedView.Block ? HeightOf(arguments.Operand) : 0,
             Caller = arguments.Text(Caller),
         };
     }
 
-    /// <summary>Wraps the JSON of a <see cref="Listing"/>.</summary>
-    public static CommandResult ResultOf(ViewRequest request, JsonNode page)
+    /// <summary>Wraps the JSON of a <see cref="Listing"/>. A history from archives names where their audit began.</summary>
+    public static CommandResult ResultOf(ViewRequest request, JsonNode page, string? auditedFrom = null)
     {
         var items = request.View switch
         {
             InspectedView.Block => "commands",
+            InspectedView.History => "changes",
             InspectedView.Unmigrated => "unmigrated rows",
             var view => view.ToString().ToLowerInvariant(),
         };
@@ -65,6 +69,8 @@ internal sealed class InspectPalette : ICommandPalette
             Shape = ResultShape.Page,
             Data = page,
             Note = page["next"] is { } next ? $"for more {items}, repeat the command with {Cursor.Name} {next}"
+                : auditedFrom is not null ? $"no other changes of this key from {auditedFrom} to height {page["height"]}"
+                : request.View == InspectedView.History ? "the feed has no earlier changes of this key; for all, inspect an archive"
                 : page["items"] is JsonArray { Count: 0 } ? $"no {items} at height {page["height"]}"
                 : null,
         };

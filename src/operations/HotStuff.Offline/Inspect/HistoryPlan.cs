@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Offline;
+
+/// <summary>
+/// Shows or exports the history of a row: from an audit of the archives, or without them from the backup's feed. Both use this plan, so
+/// that a program of 0.5.0 rejects them instead of showing another view.
+/// </summary>
+internal sealed record HistoryPlan(
+    string GenesisFile, string? BackupFile, IReadOnlyList<string> Archives, ViewRequest Request, string? ExportFile)
+    : OfflinePlan(GenesisFile)
+{
+    public override string Run(IStateMachine machine) => (Archives, ExportFile) switch
+    {
+        ([], null) => new InspectionPlan(GenesisFile, BackupFile!, Request) { Progress = Progress }.Run(machine),
+        ([], { } file) => new ExportPlan(GenesisFile, BackupFile!, Request, file) { Progress = Progress }.Run(machine),
+        (_, null) => List(machine),
+        (_, { } file) => Export(machine, file),
+    };
+
+    /// <summary>The steps of a long migration have no number in the feed, so the cursor counts the changes that are left.</summary>
+    private string List(IStateMachine machine)
+    {
+        var (newest, count, left) = (new Queue<JsonObject>(), 0L, new Paging(Request.Limit, Request.Cursor).Number);
+        var height = Audit(machine, change =>
+        {
+            if (count == left)
+                return;
+            newest.Enqueue(change);
+            if (++count > Request.Limit)
+                newest.Dequeue();
+        });
+        var next = count > newest.Count ? Paging.CursorAt(count - newest.Count) : null;
+        return new Listing(newest.Reverse(), next).ToJson(height).ToJsonString(Shown.Compact);
+    }
+
+    private string Export(IStateMachine machine, string path)
+    {
+        using var file = new NewFile(path);
+        var count = 0L;
+        var height = Audit(machine, change =>
+        {
+            file.Stream.Write([.. JsonSerializer.SerializeToUtf8Bytes(change, Shown.Compact), (byte)'\n']);
+            count++;
+        });
+        file.Complete();
+        return string.Create(CultureInfo.InvariantCulture, $"{path}: {count} lines, up to height {height.Number}");
+    }
+
+    private Consensus.Height Audit(IStateMachine machine, Action<JsonObject> changed) =>
+        new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile, Progress = Progress }
+            .Execute(machine, state => state.WatchHistory(Request.Rows!, changed)).Height;
+}
