@@ -102,6 +102,8 @@ public abstract class ValueRules : TypedStateMachine
         Release(row with { Readers = row.Readers.Remove(Member) });
     }
 
+    protected bool IsReaderOf(ValueKey key) => _values[key].Readers.Contains(Member);
+
     /// <summary>The row of a value that the caller has sent or may read.</summary>
     protected ValueRow RowOf(ValueKey key)
     {

@@ -11,7 +11,7 @@ internal sealed class InvoiceChain
 {
     public InvoiceChain()
     {
-        var chain = new InMemoryClient(new InvoiceBook(), clock: Clock);
+        var chain = new InMemoryClient(new InvoiceBook(), clock: Clock) { Version = 2 };
         (Alpha, Beta, Gamma) = (new(chain.As("alpha")), new(chain.As("beta")), new(chain.As("gamma")));
         EraseAt = Clock.GetUtcNow().AddDays(30);
     }

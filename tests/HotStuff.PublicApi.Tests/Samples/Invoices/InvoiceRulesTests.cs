@@ -35,6 +35,24 @@ public sealed class InvoiceRulesTests
         Assert.Empty((await _chain.Beta.ReadAsync(new ListUnpaid())).Items);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_invoice_is_either_paid_or_declined_and_its_requests_can_be_repeated(bool pays)
+    {
+        ICommand<Invoice> pay = new PayInvoice("alpha", Id), decline = new DeclineInvoice("alpha", Id);
+        await _chain.Alpha.SendAsync(Send);
+        await _chain.Beta.SendAsync(new AcknowledgeValue(Key, Hash));
+
+        var settled = await _chain.Beta.SendAsync(pays ? pay : decline);
+
+        await RefusedAsync(pays ? InvoiceProblem.AlreadyPaid : ValueProblem.NotEntitled, _chain.Beta.SendAsync(pays ? decline : pay));
+        Assert.Equal(settled, await _chain.Beta.SendAsync(pays ? pay : decline));
+        Assert.Equal(settled, (await _chain.Alpha.SendAsync(Send)).Invoice);
+        await RefusedAsync(ValueProblem.IdInUse, _chain.Alpha.SendAsync(Send with { Commitment = OtherHash }));
+        await RefusedAsync(ValueProblem.NotEntitled, _chain.Gamma.SendAsync(pays ? pay : decline));
+    }
+
     [Fact]
     public async Task Invalid_and_changed_invoices_are_refused()
     {
