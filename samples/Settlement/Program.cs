@@ -5,6 +5,12 @@ using HotStuff.Typed;
 using OpenTelemetry;
 using Settlement;
 
+if (args is ["reports", .. var settings])
+{
+    await Reports.RunAsync(settings);
+    return;
+}
+
 // Each member runs this program in the folder that "hotstuff provision --program" wrote for it: see docs/deploy/several-owners.md.
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
