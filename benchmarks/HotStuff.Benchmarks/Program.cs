@@ -9,6 +9,8 @@ if (args is ["checkpoints", "whole" or "pages", "load" or "bids", _])
     return CheckpointCost.Run(args[1..]);
 if (args is ["identifiers", var identifiers])
     return IdentifierLoad.Run(int.Parse(identifiers, System.Globalization.CultureInfo.InvariantCulture));
+if (args is ["copy", var rows])
+    return await CopySpeed.RunAsync(int.Parse(rows, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["views", var replicas])
     return ViewCost.Run(int.Parse(replicas, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["files"])
