@@ -1,11 +1,13 @@
 // An epoch has one successor, and the chains of all replicas are one chain across epochs. A replica that installs a
 // checkpoint stays on that chain, also if keys are retired, and after a restore whose owners sign a second end of an epoch.
+include "Restores.dfy"
 include "Steps.dfy"
 
 module Epochs {
   import opened Quorums
   import opened HotStuff
   import opened Safety
+  import opened Restores
 
   ghost predicate Closes(block: Block) { block.Node? && block.content.Change? }
 
@@ -68,7 +70,7 @@ module Epochs {
 
   // Each epoch has its own committee, of which at most f members are Byzantine until the epoch's end is certified. An epoch starts from the
   // change that closed the previous epoch. Its signatures name its number and its history.
-  datatype Epoch = Epoch(c: Setting, s: State, closing: Block, history: nat)
+  datatype Epoch = Epoch(c: Setting, s: State, closing: Block, history: HistoryId)
 
   ghost predicate Chain(epochs: seq<Epoch>) {
     forall i | 0 <= i < |epochs| ::
@@ -97,7 +99,7 @@ module Epochs {
 
   // ---------- salvages and retired keys --------------------------------------------------------------------------------------------
 
-  datatype Abandoned = Abandoned(epoch: nat, history: nat, block: Block)
+  datatype Abandoned = Abandoned(epoch: nat, history: HistoryId, block: Block)
 
   // `abandoned` has the blocks that replicas committed in runs which a salvage has replaced.
   // A quorum of the keys of a `retired` epoch signs anything. `stateAfter` is the deterministic state machine.
@@ -107,8 +109,8 @@ module Epochs {
       |epochs| > 0 && Chain(epochs) && (forall i | i in retired :: HasEnded(i))
       && forall lost | lost in abandoned :: lost.history != epochs[|epochs| - 1].history
     }
-    ghost predicate IsNew(history: nat) {
-      (forall i | 0 <= i < |epochs| :: epochs[i].history != history) && forall lost | lost in abandoned :: lost.history != history
+    ghost predicate IsKnownTo(d: Disks) {
+      (forall i | 0 <= i < |epochs| :: d.IsUsed(epochs[i].history)) && forall lost | lost in abandoned :: d.IsUsed(lost.history)
     }
     ghost predicate Includes(i: nat, block: Block) { if HasEnded(i) then Extends(epochs[i].closing, block) else Executed(epochs, i, block) }
   }
@@ -124,13 +126,14 @@ module Epochs {
          k <= lost.epoch && Executed(h.epochs, lost.epoch, lost.block) && lost.history == h.epochs[lost.epoch].history)
   }
 
-  lemma SalvageKeepsEarlierEpochs(h: History, k: nat, resumed: Epoch, next: Epoch)
-    requires h.Ok() && k < |h.epochs| && h.IsNew(next.history)
+  lemma SalvageKeepsEarlierEpochs(h: History, k: nat, resumed: Epoch, next: Epoch, d: Disks, q: set<Replica>)
+    requires h.Ok() && k < |h.epochs| && h.IsKnownTo(d) && d.Ok() && d.MayBegin(next.history, q)
     requires Inv(resumed.c, resumed.s) && IsEnd(resumed.c, resumed.s, resumed.closing) && Inv(next.c, next.s)
-    ensures Salvage(h, k, resumed, next).Ok()
+    ensures Salvage(h, k, resumed, next).Ok() && Salvage(h, k, resumed, next).IsKnownTo(d.Begin(next.history, q))
     ensures forall i: nat, block | i < k && h.Includes(i, block) :: Salvage(h, k, resumed, next).Includes(i, block)
   {
     hide Inv, IsEnd;
+    NoIdReturns(d, next.history, q);
     var after := Salvage(h, k, resumed, next).epochs;
     assert forall i | 0 <= i < k :: after[i] == h.epochs[i];
   }
@@ -144,7 +147,7 @@ module Epochs {
     hide Inv, IsEnd;
   }
 
-  // The rule of EndWitnesses. `sent` has the end that each replica claims, out of any number that the owners have signed. A replica that
+  // The rule of ReplicaChoice.Follows. `sent` has the end that each replica claims, out of any number that the owners have signed. A replica that
   // runs on a lost or rehearsed disk counts as Byzantine.
   lemma WitnessesShowTheTrueEnd(e: Epoch, sent: map<Replica, Block>, witnesses: set<Replica>, offered: Block)
     requires e.c.committee.Ok() && forall r | r in sent && e.c.committee.IsHonest(r) :: sent[r] == e.closing
