@@ -1,7 +1,5 @@
 using System.Buffers;
-using HotStuff.Client;
 using HotStuff.Cluster;
-using HotStuff.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Offline;
