@@ -13,7 +13,7 @@ internal sealed class StoryEndings
     private readonly HashSet<(EpochChain Head, EpochChain Known, EpochChain Hostile)> _checked = [];
 
     public static ReplicaChoice ChoiceOf(Member member, int index) =>
-        new(new(index), member.Disk.Epochs) { RestoredAt = member.RestoredAt, HasVoted = member.HasVoted };
+        new(new(index), member.Disk.Epochs) { RestoredAt = member.RestoredAt, RestoredTo = member.Disk.Last.Id, HasVoted = member.HasVoted };
 
     public void CheckAll(Story story)
     {

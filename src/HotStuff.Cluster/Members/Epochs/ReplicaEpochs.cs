@@ -47,6 +47,7 @@ internal sealed class ReplicaEpochs(
     private ReplicaChoice Choice => new(self, factory.Known.Chain)
     {
         RestoredAt = _firstRecord?.Epoch == factory.Known.Chain.Latest.Epoch ? SalvageViews.RestoreIn(_firstRecord) : null,
+        RestoredTo = _firstRecord?.HighQc.Block,
         HasVoted = store.LoadRecord()?.LastVote is not null,
         Expected = Expected,
     };

@@ -26,6 +26,9 @@ internal sealed record ReplicaChoice(ReplicaId Self, EpochChain Known)
     /// <summary>The floor with which its member has restored it in the latest known epoch, if it has.</summary>
     public View? RestoredAt { get; init; }
 
+    /// <summary>The last block of that restore.</summary>
+    public BlockId? RestoredTo { get; init; }
+
     /// <summary>A node that has not voted in its epoch may have an empty disk, and know nothing of a restore.</summary>
     public bool HasVoted { get; init; }
 
@@ -48,8 +51,8 @@ internal sealed record ReplicaChoice(ReplicaId Self, EpochChain Known)
     public bool Follows(Handover end, IReadOnlyCollection<ReplicaId> witnesses)
     {
         var salvage = EpochChange.SalvageOf(end.Change);
-        // Its member has given up all other ends, so only a chain that runs without this node can take it there.
-        if (RestoredAt is { } floor && salvage?.Names(floor) != true)
+        // Its member has given up the ends after other blocks, so only a chain that runs without this node can take it there.
+        if (RestoredAt is { } floor && (salvage is null || !(salvage.Names(floor) || salvage.From.Block == RestoredTo)))
             return Trusted.Any(committee => witnesses.Count(committee.Contains) >= committee.Quorum);
         return (salvage is null && (HasVoted || Known.Latest.FindNode(Self) is null))
             || Trusted.Any(committee => witnesses.Count(committee.Contains) >= committee.OneHonest);

@@ -56,12 +56,14 @@ public sealed class SecondEndTests : IDisposable
         Assert.Equal([false, false, true], Send(Start(Chain.First), Ordinary, 1, 2, 3));
     }
 
-    [Fact]
-    public void A_restored_replica_follows_the_end_of_another_restore_only_when_a_quorum_has()
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_replica_whose_restore_is_not_named_needs_a_quorum_of_witnesses_unless_the_salvage_continues_from_its_block(int block, bool areTwoEnough)
     {
-        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[3])) with { Floor = Salvage.FirstView });
+        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[block])) with { Floor = Salvage.FirstView });
 
-        Assert.Equal([false, false, true], Send(Start(Chain.First), Again, 1, 2, 3));
+        Assert.Equal([false, areTwoEnough, true], Send(Start(Chain.First), Again, 1, 2, 3));
     }
 
     [Fact]
