@@ -72,9 +72,14 @@ internal static class Journal
         var number = request.After >= 0 ? request.After : LastBelow(store, clock, request.From);
         // Hidden changes count in full, so that a page takes bounded work.
         var read = 0;
-        while (read < PageBytes && number < clock.LastChange
-            && store.Entries.TryGet(KeyOf(++number), out var change) && ChangeEncoding.HeightOf(change) <= request.UpTo)
+        // On disk, a lookup for each change would make subscribers slower than the writers.
+        using var cursor = number < clock.LastChange ? store.Entries.OpenCursor() : null;
+        for (cursor?.Seek(KeyOf(number + 1), KeyOf(clock.LastChange + 1)); read < PageBytes && cursor is { IsValid: true }; cursor.Next())
         {
+            var change = cursor.Value;
+            if (ChangeEncoding.HeightOf(change) > request.UpTo)
+                break;
+            number++;
             read += 8 + 4 + change.Length;
             if (filter is not null)
                 change = filter(number, change.ToArray());
