@@ -9,8 +9,6 @@ namespace HotStuff.Typed;
 /// </summary>
 internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
 {
-    private const string IsNew = "the copy is new";
-
     // During an upgrade, old replicas may respond first although f+1 others can list rows.
     private const int MaxNotUnderstood = 6;
 
@@ -18,7 +16,7 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
 
     private ChangeReader _feed = ChangeReader.After(client, start.Change);
     private byte[]? _listedUpTo = start.ListedUpTo;
-    private string? _resetReason = start == default ? IsNew : null;
+    private string? _resetReason = start == default ? "the copy is new" : null;
 
     // The height up to which the feed is read before more rows are listed; null if a recent one is needed.
     private Height? _height;
@@ -87,8 +85,6 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
                 return null;
             case [(byte)AnswerKind.NotUnderstood]:
                 return ++_notUnderstood < MaxNotUnderstood ? null : throw TooOld();
-            case [(byte)AnswerKind.Denied, ..] when _resetReason == IsNew:
-                break;
             case [(byte)AnswerKind.Denied, .. var denial]:
                 throw new HotStuffClientException(
                     ClientFailure.Denied, $"{_resetReason ?? "the copy is incomplete"}, and {Encoding.UTF8.GetString(denial)}");
@@ -97,11 +93,6 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
             default:
                 throw Responses.NotTyped();
         }
-
-        // A subscriber with a filter gets its rows from the feed, if that still has the first change.
-        _feed = ChangeReader.After(client, default);
-        _feed.NoteReached(height);
-        return RowsOf(await _feed.NextUpToAsync(height, cancellation));
     }
 
     /// <summary>The last write of each row; null if a change lacks its rows.</summary>

@@ -166,22 +166,15 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public async Task A_subscriber_with_a_filter_gets_its_part_of_the_feed_and_no_listing()
+    public async Task A_subscriber_with_a_filter_gets_no_copy_because_the_filter_could_hide_removals()
     {
-        var clerk = _chain.As("alpha", "clerk");
-        await _writer.SendAsync(new Shelve(1, 1, 1, 'a'));
         await _writer.SendAsync(new Shelve(2, 1, 1, 'c'));
-        await _copy.FollowAsync(clerk, update => update.IsConsistent);
-        await _writer.SendAsync(new Shelve(3, 3, 400_000, 'c'));
 
-        foreach (var copy in new[] { _copy, new TableCopy() })
-        {
-            var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => copy.FollowAsync(clerk, _ => false));
-            Assert.Equal(ClientFailure.Denied, failure.Reason);
-            Assert.Contains("change 3 (Shelve), and listing rows needs a grant", failure.Message, StringComparison.Ordinal);
-        }
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() =>
+            _copy.FollowAsync(_chain.As("alpha", "clerk"), update => update.IsConsistent));
 
-        Assert.Equal(["shelves 2 \"c\""], _copy.Rows);
+        Assert.Equal(ClientFailure.Denied, failure.Reason);
+        Assert.Contains("listing rows needs a grant", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
