@@ -41,7 +41,7 @@ internal sealed class EndUsers(IHttpContextAccessor current, Func<ClaimsPrincipa
     private static Claim IdOf(ClaimsPrincipal user) => user.Identities.Where(identity => identity.IsAuthenticated)
         .Select(one => one.FindFirst(ClaimTypes.NameIdentifier) ?? one.FindFirst("sub") ?? one.FindFirst(one.NameClaimType))
         .FirstOrDefault(claim => claim is { Value.Length: > 0 })
-        ?? throw new InvalidOperationException("AddEndUsers cannot identify this user: give it the claim sub, NameIdentifier or Name.");
+        ?? throw new BadHttpRequestException("This user has no claim sub, NameIdentifier or Name.", StatusCodes.Status403Forbidden);
 }
 
 /// <summary>Warns once that a host without <see cref="EndUsers"/> has authenticated users.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Diagnostics;
 using HotStuff.Typed;
 using HotStuff.Web;
@@ -16,7 +17,8 @@ internal static class UnreadableBody
 
     /// <summary>Null unless the body caused the exception. The application's own exception types are left to its own handlers.</summary>
     public static ProblemHttpResult? ProblemOf(Exception exception) =>
-        exception is SystemException and not (OperationCanceledException or IOException or OutOfMemoryException) && IsFromReader(exception)
+        exception is (SystemException or ValidationException) and not (OperationCanceledException or IOException or OutOfMemoryException)
+        && IsFromReader(exception)
             ? CommandProblems.Of(400, nameof(RefusalKind.NotUnderstood), exception.Message)
             : null;
 

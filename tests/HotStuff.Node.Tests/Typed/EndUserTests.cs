@@ -59,7 +59,7 @@ public sealed class EndUserTests
     public void The_identifier_of_a_user_never_changes_and_needs_a_claim()
     {
         Assert.Equal("a\nann\norder-17", EndUsers.Scope(UserOf("ann", "a"), "order-17"));
-        Assert.Throws<InvalidOperationException>(() => EndUsers.Scope(new(new ClaimsIdentity("test")), "order-17"));
+        Assert.Equal(403, Assert.Throws<BadHttpRequestException>(() => EndUsers.Scope(new(new ClaimsIdentity("test")), "order-17")).StatusCode);
     }
 
     private static ClaimsPrincipal UserOf(string name, string issuer) => new(new ClaimsIdentity([new("sub", name, null, issuer)], "test"));

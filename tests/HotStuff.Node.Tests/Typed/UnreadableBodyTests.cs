@@ -20,7 +20,7 @@ public sealed class UnreadableBodyTests
         [
             (",\"type\":\"card\"", ""), ("\"card\"", "\"cash\""), ("\"card\"", "null"), ("\"card\"", "1e99"), ("\"4\"", "\"\""),
             ("\"tea\"", "null"), ("\"b\"", "null"), ("[\"b\"]", "null"), ("tea", @"\ud800"), ("items", @"\ud800"), ("number", "$ref"),
-            (Valid, "null"), (Valid, new string('[', 1000)),
+            ("\"4\"", "\"0\""), (Valid, "null"), (Valid, new string('[', 1000)),
         ];
 
         Assert.Equal(200, await PostAsync(host, route, Valid));
@@ -57,7 +57,12 @@ public abstract record WebTender;
 
 public sealed record WebCard(string Number) : WebTender
 {
-    public string Number { get; } = Number.Length > 0 ? Number : throw new ArgumentException("It is empty.", nameof(Number));
+    public string Number { get; } = Number switch
+    {
+        "" => throw new ArgumentException("It is empty.", nameof(Number)),
+        "0" => throw new System.ComponentModel.DataAnnotations.ValidationException("No card has it."),
+        _ => Number,
+    };
 }
 
 public sealed record WebBasket(WebTender Tender, ImmutableArray<string> Items, ImmutableSortedDictionary<string, string[]> Tags, string?[] Notes);

@@ -4,8 +4,10 @@ using System.Security.Cryptography;
 using HotStuff.TestKit;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -49,7 +51,9 @@ public sealed class JwtApiTests : IDisposable
     {
         var http = As(user);
         http.DefaultRequestHeaders.Add("Idempotency-Key", key);
-        return await (await http.PostAsJsonAsync("/lots", Vase)).EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Lot>();
+        // The API has its own JSON options, in which enums are names.
+        var json = _host.Services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+        return await (await http.PostAsJsonAsync("/lots", Vase, json)).EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Lot>(json);
     }
 
     private HttpClient As(string user)

@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using HotStuff.TestKit;
+using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Auctions.Tests;
 
@@ -12,10 +15,12 @@ public sealed class WebApiTests
     {
         await using var host = new WebApplicationFactory<AuctionHouse>().WithWebHostBuilder(web => web.UseTestChain());
         var http = host.CreateClient();
-        var opened = await http.PostAsJsonAsync("/lots", new OpenLot("vase", LeastCents: 100, Seconds: 3600));
-        var lot = await opened.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Lot>();
+        // The API has its own JSON options, in which enums are names.
+        var json = host.Services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+        var opened = await http.PostAsJsonAsync("/lots", new OpenLot("vase", LeastCents: 100, Seconds: 3600), json);
+        var lot = await opened.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Lot>(json);
 
-        var response = await http.PostAsJsonAsync("/bids", new PlaceBid(lot!.Id, "ann", Cents: 50));
+        var response = await http.PostAsJsonAsync("/bids", new PlaceBid(lot!.Id, "ann", Cents: 50), json);
 
         Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
     }
