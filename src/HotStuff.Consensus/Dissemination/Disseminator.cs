@@ -191,7 +191,7 @@ internal sealed class Disseminator
     private void TimeOwnLane()
     {
         var lane = _sender.Lane;
-        if (lane.Bytes >= ProvenSpeed.TimedBytes && lane.Entries.GetValueOrDefault(Watermarks.OfQuorum(lane)) is { } entry
+        if (lane.Bytes >= ProvenSpeed.TimedBytes && lane.Entries.GetValueOrDefault(Watermarks.Acknowledged(lane)) is { } entry
             && entry.Segment.Encoded.Length is var bytes and >= ProvenSpeed.TimedBytes)
         {
             // Faulty peers can acknowledge what they have not received.

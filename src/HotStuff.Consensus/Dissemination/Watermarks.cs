@@ -52,11 +52,14 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     /// For each lane, the highest number that a quorum has received. It uses the watermarks of all peers, including those whose votes came
     /// too late for the QC, so f replicas that report low watermarks cannot stall a lane.
     /// </summary>
-    public long[] OfQuorum() => [.. lanes.All.Select(OfQuorum)];
+    public long[] OfQuorum() => [.. lanes.All.Select(lane => OfQuorum(lane, withoutLanes: long.MaxValue))];
 
-    public long OfQuorum(Lane lane) => context.Committee.Members
+    /// <summary>The highest number that a quorum has acknowledged. Peers without lanes were sent nothing, so they do not count.</summary>
+    public long Acknowledged(Lane lane) => OfQuorum(lane, withoutLanes: 0);
+
+    private long OfQuorum(Lane lane, long withoutLanes) => context.Committee.Members
         .Select((member, at) => member == context.Self ? lane.Last
-            : context.LinkTo(member) == PeerLanes.Whole ? long.MaxValue
+            : context.LinkTo(member) == PeerLanes.Whole ? withoutLanes
             : _ofPeers[at].ElementAtOrDefault(lane.Position))
         .OrderDescending()
         .ElementAt(context.Committee.Quorum - 1);
