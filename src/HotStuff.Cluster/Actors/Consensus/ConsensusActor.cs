@@ -271,16 +271,23 @@ public sealed partial class ConsensusActor : UntypedActor
             var authenticated = new ReplicaEvent.PeerProven(peer);
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
-            _setup.Epochs.RemindOfRestores(peer, _interpreter.Peers);
+            RemindOfRestores(peer);
         }
 
         if (changed.NextResend is not null)
         {
             foreach (var observer in changed.Peers.ConnectedObservers)
-                _setup.Epochs.RemindOfRestores(observer.Address.Replica, changed.Peers);
+                RemindOfRestores(observer.Address.Replica);
         }
 
         DrainFollowUps();
+    }
+
+    private void RemindOfRestores(ReplicaId peer)
+    {
+        // Reminders are seconds apart, so such a queue may still hold the last one.
+        if (_driver.Queues.To(peer) is not { HasUrgent: true, Age.TotalSeconds: >= 1 })
+            _setup.Epochs.RemindOfRestores(peer, _interpreter.Peers);
     }
 
     /// <summary>Reports disconnected peers to the replica. This must be repeated after a pause.</summary>
