@@ -34,6 +34,7 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
             "epoch.Salvage is { } own && !(own.View < EpochChange.SalvageOf(second.Change)?.View)",
             [Hunt],
             ["OneHistory"]),
+        new("an approver is not told of a revived key", Restore, "own.All.SelectMany(KeysOf)", "KeysOf(own.Latest)", [Hunt], ["StaysRevoked"]),
         new("peers repeat only their restores", Replica, "SkipWhile(epoch => epoch.Salvage is not", "Where(epoch => epoch.Salvage is", [Hunt], ["Noticed"]),
     ];
 

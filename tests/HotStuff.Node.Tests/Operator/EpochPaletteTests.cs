@@ -1,3 +1,5 @@
+using HotStuff.Client;
+using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -242,6 +244,22 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
         Assert.Contains("more than a day ahead", await ProblemAsync("epoch approve epoch-1.json"), StringComparison.Ordinal);
         Assert.Empty(NextEpoch.Load(file).Approvals);
+    }
+
+    [Fact]
+    public async Task The_approval_of_a_salvage_names_the_remembered_epochs_that_it_loses_and_the_keys_that_it_revives()
+    {
+        Node.Genesis.Save(Path.Combine(_directory, "genesis.json"));
+        Node.Genesis = Genesis.Load(Path.Combine(_directory, "genesis.json"));
+        EpochMemory.Of(Node.Genesis)!.Remember(
+            FakeCluster.Prove(EpochChain.Of(Node.Genesis), Replace(new(3)), new Height(5), one => Node.Keys[one.Replica.Index].CreateSigner()));
+        Save(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.ViewAt(TimeProvider.System.GetUtcNow()), Block.GenesisCertificate(Current.ChainId))));
+
+        var printed = string.Join('\n', await LinesAsync("epoch approve epoch-1.json"));
+
+        Assert.Contains("you remember later epochs, up to epoch 1", printed, StringComparison.Ordinal);
+        Assert.Contains("makes the old keys of r3 valid again", printed, StringComparison.Ordinal);
+        Assert.DoesNotContain("old keys of r2", printed, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     public ReplicaId Self { get; set; } = new(1);
 
-    public Genesis Genesis { get; }
+    public Genesis Genesis { get; set; }
 
     public EpochConfiguration Configuration { get; set; }
 

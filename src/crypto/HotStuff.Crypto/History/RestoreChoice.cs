@@ -73,6 +73,26 @@ internal static class RestoreChoice
         : head?.Statement.Epoch == kept.Latest.Epoch && head.View > from.View ? "later blocks"
         : null;
 
+    /// <summary>Warns of the remembered epochs that are lost if the chain continues from this certificate.</summary>
+    public static IEnumerable<string> Forgotten(EpochChain kept, QuorumCertificate from, EpochChain remembered) =>
+        LossOf(kept, from, remembered, head: null) is { } lost
+            ? [$"warning: you remember {lost}, whose commands will be lost: ask the other members for a copy that has them"]
+            : [];
+
+    /// <summary>Warns of each key in a draft that a member's own epochs have retired. The drafter may not have known of it.</summary>
+    public static IEnumerable<string> Revived(EpochConfiguration draft, EpochChain own)
+    {
+        var retired = own.All.SelectMany(KeysOf).Except(KeysOf(own.Latest));
+        return KeysOf(draft).Intersect(retired)
+            .Select(one => $"warning: this salvage makes {one.Name} valid again: draft it yourself, with your own copies");
+
+        static IEnumerable<(string Name, string Key)> KeysOf(EpochConfiguration epoch) =>
+        [
+            .. epoch.Terms.Nodes.Select(node => ($"the old keys of {node.Replica}", node.IdentityKey)),
+            .. (epoch.Limits.Authorities?.Keys ?? []).Select(key => ($"the authority key {key}", key)),
+        ];
+    }
+
     /// <summary>Whether a trusted salvage explains a second end in an archive. It may also have undone an earlier restore.</summary>
     public static bool IsOverruled(EpochChain trusted, Handover archived) => trusted.All.Any(epoch => epoch.Salvage is not null
         && (EpochChange.SalvageOf(archived.Change) is null ? epoch.Epoch == archived.End.Epoch.Next : epoch.Epoch > archived.End.Epoch));

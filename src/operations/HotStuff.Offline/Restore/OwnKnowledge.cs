@@ -23,13 +23,17 @@ internal sealed record OwnKnowledge
     public EpochChain Extend(EpochChain epochs) => epochs.Merge(Reached?.Since(Epoch.Genesis) ?? [], out _) ?? epochs;
 
     /// <summary>Warns of all that the member would lose if the chain continued from this certificate of the latest kept epoch.</summary>
-    public IEnumerable<string> Losses(Genesis genesis, EpochChain kept, QuorumCertificate from, WorkProgress progress)
+    /// <remarks>With the <paramref name="draft"/> of a salvage, it also warns of retired keys that return.</remarks>
+    public IEnumerable<string> Losses(
+        Genesis genesis, EpochChain kept, QuorumCertificate from, WorkProgress progress, EpochConfiguration? draft = null)
     {
-        if (Reached is { } reached && RestoreChoice.LossOf(kept, from, reached, head: null) is { } forgotten)
-            yield return $"warning: you remember {forgotten}, whose commands will be lost: ask the other members for a copy that has them";
+        List<EpochChain> known = [Reached ?? kept];
+        foreach (var warning in RestoreChoice.Forgotten(kept, from, Reached ?? kept))
+            yield return warning;
         foreach (var copy in Copies)
         {
             var epochs = ChainCopy.EpochsOf(genesis.Trusting([]), [copy]);
+            known.Add(epochs);
             if (new CombinedBlocks([copy], epochs, progress).HeadsOf(copy) is not [var head, ..])
             {
                 yield return $"warning: your copy {copy.Name} proves no block, so it was not compared";
@@ -40,5 +44,9 @@ internal sealed record OwnKnowledge
                     + "whose commands will be lost, and whose revocations stay only if the salvage lists them";
             }
         }
+
+        var revived = known.SelectMany(own => draft is null ? [] : RestoreChoice.Revived(draft, own));
+        foreach (var warning in revived.Distinct(StringComparer.Ordinal))
+            yield return warning;
     }
 }

@@ -141,9 +141,7 @@ internal sealed class EpochPalette : ICommandPalette
             throw new CommandProblemException($"{file}: {far}");
         if (arguments.Text(Merged) is { } other)
             next = next.Merge(NextEpoch.Load(PathOf(node, other)));
-        var losses = next.Configuration.Salvage is { } salvage
-            ? SalvageChoice.LossesOf(salvage, await node.Replicas.AskAsync(next: null, cancellation), [node.Self])
-            : [];
+        var losses = await LossesAsync(node, next.Configuration, cancellation);
         (next, var renewed) = node.Approve(next, file);
         next.Save(file);
         var terms = next.Configuration;
@@ -154,6 +152,21 @@ internal sealed class EpochPalette : ICommandPalette
             [.. made, .. Describe(file, next, current, node.Founders), .. losses],
             next.ProblemWith(current, EpochReview.NamesIn(terms.Terms, node.Founders))
                 ?? "no approval is missing: 'epoch submit' starts the epoch");
+    }
+
+    /// <summary>What a salvage gives up of this node's remembered epochs and blocks.</summary>
+    private static async Task<string[]> LossesAsync(IEpochNode node, EpochConfiguration draft, CancellationToken cancellation)
+    {
+        if (draft.Salvage is not { } salvage)
+            return [];
+        var kept = EpochChain.TrustedBy(node.RecentGenesis);
+        var remembered = EpochMemory.Of(node.Genesis)?.RecallWithLost() ?? kept;
+        return
+        [
+            .. RestoreChoice.Forgotten(kept, salvage.From, remembered),
+            .. RestoreChoice.Revived(draft, remembered),
+            .. SalvageChoice.LossesOf(salvage, await node.Replicas.AskAsync(next: null, cancellation), [node.Self]),
+        ];
     }
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)

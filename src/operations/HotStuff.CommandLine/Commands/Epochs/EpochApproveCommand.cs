@@ -67,10 +67,10 @@ internal sealed class EpochApproveCommand : FileCommand
         var replicas = chain is null ? null : new EpochReplicas(chain, CurrentReplicas.AnswerBound);
         if (await SalvageChoice.WhyNotApproveAsync(next, TimeProvider.System.GetUtcNow(), replicas, cancellationToken) is { } far)
             throw new ProblemException($"{file}: {far}");
-        if (chain is not null && next.Configuration.Salvage is { } salvage)
+        if (chain is not null && next.Configuration.Salvage is not null)
         {
             await SalvageLosses.ReportAsync(
-                chain, salvage, arguments.GetValue(_own) ?? [], keys.ConvertAll(key => key.Own.Replica), files, cancellationToken);
+                chain, next, arguments.GetValue(_own) ?? [], keys.ConvertAll(key => key.Own.Replica), files, cancellationToken);
         }
         else if (arguments.IsGiven(_own))
         {

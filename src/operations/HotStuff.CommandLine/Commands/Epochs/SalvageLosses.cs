@@ -1,5 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
@@ -8,15 +9,16 @@ namespace HotStuff.CommandLine;
 internal static class SalvageLosses
 {
     public static async Task ReportAsync(
-        ClientOptions chain, Salvage salvage, string[] paths, List<ReplicaId> replicas, CommandFiles files, CancellationToken cancellation)
+        ClientOptions chain, NextEpoch next, string[] paths, List<ReplicaId> replicas, CommandFiles files, CancellationToken cancellation)
     {
+        var salvage = next.Configuration.Salvage!;
         using var copies = new OpenCopies(chain, files, cancellation) { Own = OwnKnowledge.RememberedWith(chain.Genesis) };
         copies.AddOwn(paths);
         var status = await AskAsync(chain, cancellation);
         var (epoch, known) = (salvage.From.Statement.Epoch, status?.Epochs ?? EpochMemory.KnownTo(chain.Genesis));
         copies.Report(known.Find(epoch) is null
             ? [$"warning: epoch {epoch.Number} is unknown, so nothing of yours was compared with this salvage"]
-            : copies.Own.Losses(chain.Genesis, known.UpTo(epoch), salvage.From, files.Progress));
+            : copies.Own.Losses(chain.Genesis, known.UpTo(epoch), salvage.From, files.Progress, next.Configuration));
         if (status is not null)
             copies.Report(SalvageChoice.LossesOf(salvage, status, replicas));
     }
