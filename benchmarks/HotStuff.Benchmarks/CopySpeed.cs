@@ -13,6 +13,7 @@ namespace HotStuff.Benchmarks;
 internal sealed class CopySpeed(int rows)
 {
     private const int RowsPerCommand = 2000;
+    private const int Rounds = 3;
     private const int WritersPerMember = 16;
 
     private static readonly string[] Members = ["alpha", "beta", "gamma", "delta"];
@@ -45,10 +46,15 @@ internal sealed class CopySpeed(int rows)
             members[1..].SelectMany(member => Enumerable.Range(0, WritersPerMember).Select(_ => WriteAsync(member, stop.Token))));
         await RateAsync("warm-up", () => Task.WhenAll(CopyForAPhaseAsync(members[0]), Task.Delay(3 * Phase)));
 
-        var before = await RateAsync("before", () => Task.Delay(Phase));
-        var during = await RateAsync("during", () => CopyForAPhaseAsync(members[0]));
-        var after = await RateAsync("after", () => Task.Delay(Phase));
-        Print($"the other members kept {2 * during / (before + after):0.00} of their rate");
+        // Compactions and snapshots come in bursts, so the phases alternate.
+        var (alone, during) = (0.0, 0.0);
+        for (var round = 0; round < Rounds; round++)
+        {
+            alone += await RateAsync("alone", () => Task.Delay(Phase));
+            during += await RateAsync("during", () => CopyForAPhaseAsync(members[0]));
+        }
+
+        Print($"the other members kept {during / alone:0.00} of their rate");
         await stop.CancelAsync();
         await writing;
         await RateAsync("without writes", () => CopyAsync(members[0]));

@@ -11,7 +11,7 @@ namespace HotStuff.Hosting;
 /// <summary>Gives a program that runs in a node's folder the settings and files of its own folder. The node's take precedence.</summary>
 /// <remarks>
 /// The node's appsettings.json asks for it, by naming this assembly. So existing deployments get no settings that they have never had, and
-/// programs of earlier releases still start.
+/// programs that lack this class still start.
 /// </remarks>
 internal sealed class PublishedFiles : IHostingStartup
 {
