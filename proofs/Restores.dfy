@@ -5,15 +5,15 @@ module Restores {
   import opened Quorums
 
   // An id is a hash of the previous id and the decision, so equal ids have equal parts. `restores` are the floors that the decision names.
-  // Its certificate fixes the epoch, and so the committee.
-  datatype HistoryId = First | After(previous: HistoryId, committee: Committee, isExact: bool, restores: set<nat>, view: nat)
+  // Its certificate fixes the epoch, and so the committee. `isOfQuorum` says that it is exact, and names a quorum's restores.
+  datatype HistoryId = First | After(previous: HistoryId, committee: Committee, isOfQuorum: bool, restores: set<nat>, view: nat)
 
   // A replica's disk is in one history, and may wait for a salvage. One that starts a copy of a waiting disk counts as Byzantine.
   datatype Disk = Running(history: HistoryId) | Restored(history: HistoryId, floor: nat)
 
   // The rule of Salvage.MayBeFollowed, without the conditions that only restrict it.
   ghost predicate MayFollow(disk: Disk, id: HistoryId) {
-    id.After? && disk.history == id.previous && if disk.Restored? then disk.floor in id.restores else !id.isExact
+    id.After? && disk.history == id.previous && if disk.Restored? then disk.floor in id.restores else !id.isOfQuorum
   }
 
   // `begun` has each decision that has begun a history, with the quorum that ended the epoch.
@@ -48,9 +48,9 @@ module Restores {
     ensures d.With(replica, Restored(copy, floor)).Ok()
   {}
 
-  // A replica joins any history, or starts an old or empty disk. It must not return to before a salvage that was no restore.
+  // A replica joins any history, or starts an old or empty disk. It must not return to before a salvage that intact disks may follow.
   lemma JoiningKeeps(d: Disks, replica: Replica, history: HistoryId)
-    requires d.Ok() && forall id | id in d.begun :: id.isExact || id.previous != history
+    requires d.Ok() && forall id | id in d.begun :: id.isOfQuorum || id.previous != history
     ensures d.With(replica, Running(history)).Ok()
   {}
 

@@ -54,7 +54,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "a replica follows a restore although it was not restored",
             "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "decision.MayBeFollowed(Views.RestoredAt, safety.HighQc.View, tree.Root.View)",
+            "decision.MayBeFollowed(Views.RestoredAt, committee, followers, safety.HighQc.View, tree.Root.View)",
             "!(decision.View <= Views.RestoredAt)",
             ["member: withdrawn restore"],
             ["Recovers"]) { FirstSeed = 88 },

@@ -74,7 +74,8 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             if (decided is not null && status.Configuration.Epoch >= Epoch)
             {
                 halted = status.WhyItStands;
-                if (halted is null)
+                // A status can overtake its replica's announcement of the epoch, without which the client would not remember it.
+                if (halted is null && (status.IsWitnessed || replicas.Time.GetElapsedTime(started) >= bound))
                     return new EpochOutcome(EpochStage.Begun, status);
             }
 

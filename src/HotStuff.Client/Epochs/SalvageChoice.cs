@@ -45,8 +45,16 @@ internal static class SalvageChoice
         new(view, from) { IsExact = isRestore, Restores = new((reports ?? []).Where(IsRestored).Select(report => report.Floor!.Value)) };
 
     /// <summary>The replicas that a decision is for, according to their reports.</summary>
-    public static IEnumerable<ReplicaId> Followers(Salvage decision, ChainStatus status) =>
-        ReportsOf(status).Where(report => decision.MayBeFollowed(IsRestored(report) ? report.Floor : null)).Select(one => one.Replica);
+    public static IEnumerable<ReplicaId> Followers(Salvage decision, ChainStatus status)
+    {
+        return After(After(others: 0).Count());
+
+        IEnumerable<ReplicaId> After(int others) =>
+            from report in ReportsOf(status)
+            let reached = report.HighestCertified is { } highest && highest.Statement.Epoch == report.Epoch ? highest.View : View.Genesis
+            where decision.MayBeFollowed(IsRestored(report) ? report.Floor : null, status.Configuration.Committee, others, reached)
+            select report.Replica;
+    }
 
     /// <summary>Warns an approver of what its own replicas have beyond the block of a salvage.</summary>
     public static IEnumerable<string> LossesOf(Salvage decision, ChainStatus status, IEnumerable<ReplicaId> own) =>

@@ -14,6 +14,9 @@ internal sealed class PendingChange(
     private readonly HashSet<ReplicaId> _supporters = [];
     private readonly DroppedDrafts _dropped = new();
 
+    // The last salvage decision that each validator has forwarded, and so follows.
+    private readonly Dictionary<ReplicaId, Digest> _followed = [];
+
     // Whether the change was submitted locally.
     private bool _isOwn;
     private SentCopies _copies = new();
@@ -57,7 +60,7 @@ internal sealed class PendingChange(
             return false;
         if (Batch?.BodyDigest == change.BodyDigest && (isForwarded || _isOwn))
             return true;
-        if (decision is not null && !salvage.MayFollow(decision))
+        if (decision is not null && !salvage.MayFollow(decision, setup.Committee, CountFollowers(decision, sender)))
             return false;
         if (_dropped.Rejects(DraftOf(change).Digest, Now))
             return false;
@@ -112,6 +115,14 @@ internal sealed class PendingChange(
         if (_lastRead?.Change != change.BodyDigest)
             _lastRead = (change.BodyDigest, Summarize(change));
         return _lastRead.Value.Draft;
+    }
+
+    private int CountFollowers(Salvage decision, ReplicaId? sender)
+    {
+        var digest = Digest.Of(decision.Encode());
+        if (sender is { } peer && setup.Committee.Contains(peer))
+            _followed[peer] = digest;
+        return _followed.Values.Count(followed => followed == digest);
     }
 
     private void NoteSupporter(CommandSegment change, ReplicaId? sender)

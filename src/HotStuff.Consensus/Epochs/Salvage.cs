@@ -56,11 +56,18 @@ public sealed record Salvage(View View, QuorumCertificate From)
     /// <summary>Whether the members have approved this decision for the restore that set this floor.</summary>
     internal bool Names(View restoredAt) => Restores.All.Contains(restoredAt);
 
+    /// <summary>Whether it names too few restores for a quorum, so that replicas which have kept their disks must take part.</summary>
+    internal bool NeedsIntactReplicas(Committee committee) => Restores.All.Length < committee.Quorum;
+
     /// <summary>Whether a replica follows this approved decision. Approvals never expire, so they are not enough.</summary>
     /// <param name="restoredAt">The floor with which its member has restored the replica, if it has. It cannot vote up to that.</param>
+    /// <param name="committee">The validators.</param>
+    /// <param name="followers">How many others follow the decision.</param>
     /// <param name="reached">The views of its highest QC and last commit. Beyond a restore's block, it could never vote for it.</param>
-    internal bool MayBeFollowed(View? restoredAt, params View[] reached) =>
-        (restoredAt is { } floor ? Names(floor) && View > floor : !IsExact)
+    internal bool MayBeFollowed(View? restoredAt, Committee committee, int followers, params View[] reached) =>
+        (restoredAt is { } floor
+            ? Names(floor) && View > floor
+            : !IsExact || (NeedsIntactReplicas(committee) && followers >= committee.OneHonest))
         && !(IsExact && Array.Exists(reached, view => view > From.View && view < FirstView));
 
     /// <summary>The id of the history that this decision begins. A decision works once, so the id is new (proofs/Restores.dfy).</summary>

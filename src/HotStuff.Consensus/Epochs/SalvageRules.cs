@@ -32,7 +32,8 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
         Decision is { } salvage && highestLost != View.Genesis && highestLost < salvage.View.Previous
         && (current < salvage.View.Previous || _skippedTo == salvage.View);
 
-    public bool MayFollow(Salvage decision) => decision.MayBeFollowed(Views.RestoredAt, safety.HighQc.View, tree.Root.View);
+    public bool MayFollow(Salvage decision, Committee committee, int followers) =>
+        decision.MayBeFollowed(Views.RestoredAt, committee, followers, safety.HighQc.View, tree.Root.View);
 
     /// <summary>
     /// Whether a block closes the epoch with a change that is not for this replica's restore. A faulty leader can propose an old decision

@@ -64,14 +64,28 @@ public sealed class AbandonedBranchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_replica_follows_a_restore_only_if_its_member_has_restored_it_whatever_its_peers_say(bool isRestored)
+    public void A_replica_follows_the_restore_of_a_quorum_only_if_its_member_has_restored_it_whatever_its_peers_say(bool isRestored)
     {
         var replica = isRestored ? RestoredAt(Salvage.FirstView) : _inputs.Started(0);
 
         for (var peer = 1; peer <= 3; peer++)
-            Offer(replica, Decision(10, restoredAt: 0), peer);
+            Offer(replica, Decision(10, restoredAt: [0, 1, 2]), peer);
 
         Assert.Equal(isRestored, replica.Status.View > Salvage.FirstView);
+    }
+
+    [Fact]
+    public void An_intact_replica_follows_the_restore_of_fewer_replicas_once_f_plus_1_validators_follow_that_same_decision()
+    {
+        var (replica, decision) = (_inputs.Started(0), Decision(10, restoredAt: [1, 2]));
+
+        Offer(replica, Decision(10, restoredAt: 3), from: 3);
+        Offer(replica, decision, from: 1);
+        Offer(replica, decision, from: 1);
+        Assert.Equal(new View(1), replica.Status.View);
+
+        Offer(replica, decision, from: 2);
+        Assert.True(replica.Status.View > Salvage.FirstView);
     }
 
     [Fact]
@@ -146,8 +160,8 @@ public sealed class AbandonedBranchTests
     private static void Offer(Replica replica, Salvage decision, int from) => replica.Happens(
         new ReplicaEvent.CommandsArrived([EpochChange.Create(new Epoch(1), new byte[1], salvage: decision)], PassedOn: true) { ForwardedBy = new(from) });
 
-    private Salvage Decision(int date, int restoredAt) =>
-        new(Salvage.FirstView.Plus(date), _lost[0].Justify) { IsExact = true, Restores = new([Salvage.FirstView.Plus(restoredAt)]) };
+    private Salvage Decision(int date, params int[] restoredAt) =>
+        new(Salvage.FirstView.Plus(date), _lost[0].Justify) { IsExact = true, Restores = new(restoredAt.Select(at => Salvage.FirstView.Plus(at))) };
 
     private Replica RestoredAt(View time)
     {

@@ -60,8 +60,16 @@ internal sealed class StoryOperators(StoryChain chain)
                 Check(!isRevived || isTold, "StaysRevoked", () => $"{from} revives the authority key that {shown} has replaced");
             }
 
-            // A file that too few replicas can ever follow changes nothing.
-            if (SalvageChoice.WhyNotApprove(draft, now, status) is null && SalvageChoice.Followers(decision, status).Skip(1).Any())
+            foreach (var memory in story.Members.Select(approver => approver.Memory.Epochs).Distinct())
+            {
+                var isRevived = chain.HasReplacedAuthority(memory.Latest) && !chain.HasReplacedAuthority(next);
+                Check(!isRevived || RestoreChoice.Revived(next, memory).Any(), "StaysRevoked", () => $"{from} revives a key, and its approver is not told");
+            }
+
+            // A file that too few replicas can follow changes nothing.
+            var followers = story.Members.Count(one => one.Disk.Epochs == from.Epochs
+                && decision.MayBeFollowed(one.RestoredAt, next.Committee, next.Committee.OneHonest, one.Disk.Certificate.View));
+            if (SalvageChoice.WhyNotApprove(draft, now, status) is null && followers > 1)
                 yield return draft;
         }
     }

@@ -140,8 +140,10 @@ internal sealed class StorySteps(StoryChain chain)
                 };
             }
 
-            bool Follows(int i) => story.Members[i] is var member && member.Disk.Epochs == from.Epochs
-                && draft.Configuration.Salvage!.MayBeFollowed(member.RestoredAt, member.Disk.Certificate.View);
+            bool Follows(int i) => FollowsAfter(i, others: 1 + All.Count(other => FollowsAfter(other, others: 1)));
+
+            bool FollowsAfter(int i, int others) => story.Members[i] is var member && member.Disk.Epochs == from.Epochs
+                && draft.Configuration.Salvage!.MayBeFollowed(member.RestoredAt, from.Epochs.Latest.Committee, others, member.Disk.Certificate.View);
         }
     }
 }

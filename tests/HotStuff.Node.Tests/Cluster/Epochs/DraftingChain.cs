@@ -13,6 +13,8 @@ internal static class DraftingChain
 
     public static readonly EpochConfiguration Current = EpochConfiguration.Of(Chain.Genesis);
 
+    public static EpochChain FirstEpoch => EpochChain.Of(Chain.Genesis);
+
     public static ReplicaSigner SignerOf(int replica) => Chain.Keys[replica].CreateSigner();
 
     /// <summary>Replaces r3 by an r4 that has other keys in each draft.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Cluster.Tests.DraftingChain;
@@ -195,6 +196,9 @@ public sealed class EpochSubmissionTests
 
         _replicas.Status = new ChainStatus(Current, [restored, restored, intact, intact]);
         Assert.StartsWith("r2, r3 have later blocks than the backup", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
+        var level = restored with { Floor = null, HighestCertified = last };
+        _replicas.Status = new ChainStatus(Current, [restored, restored, level with { Replica = new(2) }, level with { Replica = new(3) }]);
+        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
         _replicas.Status = new ChainStatus(Current, [restored, restored, restored, intact]);
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
     }
@@ -211,6 +215,19 @@ public sealed class EpochSubmissionTests
         Assert.StartsWith("it was not drafted for the last restore", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
         _replicas.Status = new ChainStatus(Current, [first, first, first, again with { Replica = new(3) }]);
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
+    }
+
+    [Fact]
+    public async Task A_submission_waits_until_its_client_can_remember_the_epoch()
+    {
+        var epochs = FakeCluster.Prove(FirstEpoch, Plain, new Height(5), validator => SignerOf(validator.Replica.Index));
+        var entered = Report() with { Epoch = epochs.Latest.Epoch };
+        _replicas.Status = new(epochs.Latest, [entered, entered, entered, null]) { Epochs = epochs };
+
+        var waiting = new EpochSubmission(_replicas, Plain).WaitAsync(Eventually.Deadline, default);
+        _replicas.Status = _replicas.Status with { IsWitnessed = true };
+
+        Assert.True(await waiting is { Stage: EpochStage.Begun, Status.IsWitnessed: true });
     }
 
     [Fact]

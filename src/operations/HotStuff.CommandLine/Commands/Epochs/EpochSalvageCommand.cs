@@ -91,7 +91,11 @@ internal sealed class EpochSalvageCommand : FileCommand
         var next = Save(arguments, file, status, decision, carried ?? Remembered(own, status));
         var absent = current.Committee.Members.Except(SalvageChoice.Followers(decision, status)).ToList();
         if (isExact && absent.Count > 0)
-            Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");
+        {
+            var advice = absent.Count > current.Committee.MaxFaulty ? " Restore them with --lost-chain, start them, and draft again." : "";
+            Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.{advice}");
+        }
+
         PrintDraft(file, next, from, isExact);
         return ExitCode.Ok;
     }
