@@ -304,8 +304,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Traces = _traces,
             Time = Time,
         };
-        var dispatcher = settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher;
-        var executor = StartWatched("executor", ExecutorActor.Props(setup).WithDispatcher(dispatcher));
+        var executor = StartWatched("executor", ExecutorActor.Props(setup).WithDispatcher(ConsensusSystem.ExecutorDispatcher));
         if (!opened.Environment.WatchesExecutor)
             return (executor, null);
         var hangs = new HangWatch(state.Guard.Running, state.Inspector.Names, settings.ReadTimeout, _system.Log);

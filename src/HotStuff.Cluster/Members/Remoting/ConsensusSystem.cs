@@ -35,8 +35,6 @@ public static class ConsensusSystem
     /// <summary>The dispatcher of the state machine.</summary>
     public const string ExecutorDispatcher = "hotstuff.executor-dispatcher";
 
-    internal const string DiskExecutorDispatcher = "hotstuff.disk-executor-dispatcher";
-
     private const string BlockingExecutor = "\"HotStuff.Cluster.PoolRunsExecutor, HotStuff.Network\"";
 
     /// <summary>The mailbox of actors that peers and clients can fill, see <see cref="ConsensusMailbox"/>.</summary>

@@ -23,7 +23,7 @@ internal sealed class AgendaExecutor(Config config, IDispatcherPrerequisites pre
             var delay = Id switch
             {
                 ConsensusSystem.WriterDispatcher => machine.DiskDelay,
-                ConsensusSystem.ExecutorDispatcher or ConsensusSystem.DiskExecutorDispatcher => machine.ExecutorDelay,
+                ConsensusSystem.ExecutorDispatcher => machine.ExecutorDelay,
                 _ => TimeSpan.Zero,
             };
             if (delay == TimeSpan.Zero)

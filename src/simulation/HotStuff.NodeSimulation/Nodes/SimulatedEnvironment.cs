@@ -25,7 +25,6 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
         {{ConsensusSystem.CryptoDispatcher}}.executor = {{Executor}}
         {{ConsensusSystem.WriterDispatcher}}.executor = {{Executor}}
         {{ConsensusSystem.ExecutorDispatcher}}.executor = {{Executor}}
-        {{ConsensusSystem.DiskExecutorDispatcher}} { type = Dispatcher, executor = {{Executor}} }
         """);
 
     private readonly Dictionary<ActorPath, RemoteEndpoint> _endpoints = [];
