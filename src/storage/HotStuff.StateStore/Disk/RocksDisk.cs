@@ -134,14 +134,6 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     {
         // By default, the blocks of compacted files stay in the cache until it is full, so even a small state would end up using all of it.
         Native.Instance.rocksdb_options_set_uncache_aggressiveness(options.Handle, 1_000_000);
-
-        // Bursts of compactions would take CPU time and disk bandwidth from commands. RocksDB tunes their rate to what the write batches
-        // require, between 5% and 100% of this value. It raises the rate only if over 90% of the periods are used up, which never happens
-        // if the machine's timer is late by a tenth of a period.
-        const long MostBytesPerSecond = 400 * (long)MiB;
-        var limiter = Native.Instance.rocksdb_ratelimiter_create_auto_tuned(MostBytesPerSecond, refill_period_us: 10_000, fairness: 10);
-        Native.Instance.rocksdb_options_set_ratelimiter(options.Handle, limiter);
-        Native.Instance.rocksdb_ratelimiter_destroy(limiter);
         return options;
     }
 
