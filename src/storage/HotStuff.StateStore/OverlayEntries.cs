@@ -31,7 +31,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     /// <summary>Whether all recent reads of the database were of absent keys, as when commands only insert.</summary>
     public bool FindsNothing => _recent.MissesInARow >= ManyMisses;
 
-    /// <summary>An upper bound of the entries' size.</summary>
+    /// <summary>The entries' size before compression. For a small state, it is an upper bound.</summary>
     public long Bytes => ChangedBytes + _frozen.Sum(overlay => overlay.Changes.Bytes) + database.Bytes;
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)

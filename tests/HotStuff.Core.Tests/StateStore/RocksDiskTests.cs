@@ -133,6 +133,23 @@ public sealed class RocksDiskTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Entries_are_compressed_and_their_sizes_are_reported_as_before_compression()
+    {
+        using var live = new RocksDisk(_directory.Path, cacheBytes: 1 << 20).Open("live");
+        Assert.Equal(0, live.Bytes);
+        using (var batch = live.Begin([]))
+        {
+            for (var key = 0; key < 2_000; key++)
+                batch.Put([(byte)(key / 100), (byte)(key % 100)], new byte[1_000]);
+            batch.Commit();
+        }
+
+        Assert.InRange(new DirectoryInfo(_directory.File("live")).GetFiles("*.sst").Sum(file => file.Length), 1, 200_000);
+        Assert.InRange(live.BytesBetween([5], [15]), 800_000, 1_300_000);
+        Assert.InRange(live.Bytes, 2_000_000, 2_100_000);
+    }
+
     [FailingFsyncFact]
     public void A_checkpoint_gets_no_seal_if_fsync_fails()
     {

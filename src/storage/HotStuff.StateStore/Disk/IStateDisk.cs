@@ -26,7 +26,7 @@ internal interface IStateDisk
 /// <summary>Ordered entries, and the progress record of their state. One thread writes, and any thread reads.</summary>
 internal interface IEntryDatabase : IEntrySource, IDisposable
 {
-    /// <summary>Size on disk.</summary>
+    /// <summary>The approximate size before compression, including replaced entries that await compaction.</summary>
     long Bytes { get; }
 
     /// <summary>The write batches that await compaction, as a fraction of the maximum that reads can tolerate.</summary>

@@ -117,8 +117,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true);
         Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
-        // Compression would take CPU from the protocol.
-        return options.SetCompression(Compression.No).SetBlockBasedTableFactory(tables);
+        // LZ4 takes less CPU time than writing the bytes that it saves. Zstandard takes more.
+        return options.SetCompression(Compression.Lz4).SetBlockBasedTableFactory(tables);
     }
 
     public StoreException Failure(Exception cause, bool isRead)

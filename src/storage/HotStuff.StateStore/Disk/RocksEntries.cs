@@ -38,10 +38,11 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     private readonly RocksDisk _disk = disk;
     private readonly RocksDb _database = database;
     private readonly ColumnFamilyOptions _tables = disk.WithTables(new ColumnFamilyOptions());
+    private readonly TableSizes _sizes = new(database.GetProperty);
 
     public long Count => OpenPass(CancellationToken.None).CountAll();
 
-    public long Bytes => Property("rocksdb.live-sst-files-size");
+    public long Bytes => _sizes.Total;
 
     // After a failed compaction the files remain, so report no backlog. The next write batch reports the failure.
     public double Backlog => Property("rocksdb.background-errors") > 0
@@ -69,7 +70,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             Check(error, isRead: true);
         }
 
-        return bytes;
+        return _sizes.Uncompressed(bytes);
     }
 
     public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => ReadRaw(Prefixed(key, stackalloc byte[1 + key.Length]), ref buffer);
@@ -311,6 +312,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     {
         private readonly SstFileWriter _file = new(SteadyWrites, owner._tables);
         private readonly byte[] _key = new byte[KeyBytes];
+        private long _bytes;
 
         public void Open(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
@@ -344,6 +346,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             fixed (byte* file = NativePath(path))
                 Native.Instance.rocksdb_ingest_external_file(owner.Handle, (IntPtr[])[(IntPtr)file], 1, Moved.Handle, out error);
             owner.Check(error);
+            owner._sizes.NoteWritten(_bytes);
         }
 
         public void Dispose()
@@ -377,6 +380,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         private void PutRaw(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {
+            _bytes += key.Length + value.Length;
             IntPtr error;
             fixed (byte* keyStart = key, valueStart = value)
             {
