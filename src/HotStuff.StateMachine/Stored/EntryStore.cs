@@ -60,8 +60,11 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
     public IEntries Stored
     {
         get;
-        set => (field, _digest, _ledger, _visible) = (value, null, null, null);
+        set => (field, _digest, _ledger, _visible, Generation) = (value, null, null, null, Generation + 1);
     } = new MemoryEntries(new EntryTable(queues));
+
+    /// <summary>Changes when the entries are replaced, which invalidates whatever was read from them.</summary>
+    public int Generation { get; private set; }
 
     /// <summary>The entries as the state machine wrote them. Modify them only through the methods of this class.</summary>
     public IEntries Entries => _visible ?? OpenLedger();

@@ -4,6 +4,7 @@ namespace HotStuff.Typed;
 internal sealed class ChangeWriter(Declarations declarations, MachineState state, UndoLog undo)
 {
     private readonly ChangeEncoding _encoding = new(declarations);
+    private readonly OldestChanges _oldest = new(state.Store);
     private uint _checksum;
 
     /// <summary>Called before each commit with its number in the feed or 0, its cause, its call and its response.</summary>
@@ -18,7 +19,7 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
         Committing?.Invoke(state.Clock.LastChange + 1, cause, call, answer);
         Commit();
         state.Format.MakeRoomInFeed(change, cause);
-        Journal.Add(state.Store, ref state.Clock, change);
+        Journal.Add(state.Store, _oldest, ref state.Clock, change);
         state.LastRun = (WasRepeated: false, state.Clock.LastChange);
     }
 

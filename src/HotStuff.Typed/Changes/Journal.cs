@@ -35,21 +35,17 @@ internal static class Journal
             clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
     }
 
-    public static void Add(EntryStore store, ref Clock clock, ReadOnlySpan<byte> change)
+    public static void Add(EntryStore store, OldestChanges oldest, ref Clock clock, ReadOnlySpan<byte> change)
     {
         store.Put(KeyOf(++clock.LastChange), change);
         var before = clock.ChangeBytes;
         clock.ChangeBytes += EntryBytes + change.Length;
         for (var extraDrops = 0; clock.ChangeBytes > MaxBytes + clock.BurstBytes;)
         {
-            if ((clock.ChangeBytes <= before && ++extraDrops > MaxExtraDrops)
-                || !store.Entries.TryGet(KeyOf(clock.LastDropped + 1), out var oldest))
-            {
+            if ((clock.ChangeBytes <= before && ++extraDrops > MaxExtraDrops) || oldest.Take(clock) is not { } dropped)
                 return;
-            }
-
-            clock.ChangeBytes -= EntryBytes + oldest.Length;
-            clock.DroppedHeight = ChangeEncoding.HeightOf(oldest);
+            clock.ChangeBytes -= EntryBytes + dropped.Length;
+            clock.DroppedHeight = dropped.Height;
             store.Delete(KeyOf(++clock.LastDropped));
         }
     }
@@ -138,7 +134,7 @@ internal static class Journal
             : AnswerKind.OtherHistory;
     }
 
-    private static byte[] KeyOf(long number) => OwnKeys.Of(OwnEntry.Change, number);
+    public static byte[] KeyOf(long number) => OwnKeys.Of(OwnEntry.Change, number);
 
     private static long? HeightOf(EntryStore store, long number) =>
         store.Entries.TryGet(KeyOf(number), out var change) ? ChangeEncoding.HeightOf(change) : null;

@@ -1,0 +1,48 @@
+using HotStuff.StateStore;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed class OldestChangesTests
+{
+    private const int Changes = 1_000;
+
+    private readonly EntryStore _store = new(KeyValueFormat.Instance);
+
+    [Fact]
+    public void A_full_feed_on_disk_drops_its_changes_without_a_lookup_for_each()
+    {
+        var (entries, oldest) = (Restore(changeBytes: 20), new OldestChanges(_store));
+        var clock = new Clock { LastChange = Changes, ChangeBytes = Journal.MaxBytes };
+
+        for (var number = 1; number <= Changes; number++)
+        {
+            Journal.Add(_store, oldest, ref clock, new byte[20]);
+            Assert.Equal((number, 2L * number, Journal.MaxBytes), (clock.LastDropped, clock.DroppedHeight, clock.ChangeBytes));
+        }
+
+        Assert.InRange(entries.Reads, 1, Changes / 100);
+    }
+
+    [Fact]
+    public void Changes_that_were_read_ahead_are_forgotten_when_another_state_is_restored()
+    {
+        var oldest = new OldestChanges(_store);
+        Restore(changeBytes: 20);
+        oldest.Take(new Clock { LastChange = Changes });
+
+        Restore(changeBytes: 30);
+
+        Assert.Equal(30, oldest.Take(new Clock { LastChange = Changes, LastDropped = 1 })?.Length);
+    }
+
+    private OverlayEntries Restore(int changeBytes)
+    {
+        var entries = new OverlayEntries(new MemoryDisk().Open("live"), _ => { });
+        using var loader = new EntryLoader(entries.Database);
+        for (var number = 1; number <= Changes; number++)
+            loader.Add(Journal.KeyOf(number), [.. OwnKeys.BytesOf(2 * number), .. new byte[changeBytes - 8]]);
+        loader.Commit();
+        _store.Stored = entries;
+        return entries;
+    }
+}
