@@ -37,8 +37,6 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = [];
-        if (_filter?.RulesOut(key) == true)
-            return false;
         for (var i = _frozen.Count; i >= 0; i--)
         {
             var overlay = i == _frozen.Count ? _open : _frozen[i];
@@ -50,7 +48,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
         try
         {
-            return _recent.TryGet(key, out value);
+            return _recent.TryGet(key, _filter, out value);
         }
         catch (Exception exception)
         {
@@ -75,8 +73,8 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         return _open.OpenCursorOver(cursor);
     }
 
-    /// <summary>Begins or continues to build a <see cref="KeyFilter"/>. Each command pays for a step that takes about one read.</summary>
-    public void BuildFilter(int commands) => (_filter ??= new KeyFilter()).Scan(this, (long)commands * Page.MaxBytes);
+    /// <summary>From now on, lookups of absent keys build a <see cref="KeyFilter"/>, with memory from the disk's cache.</summary>
+    public void UseFilter(IStateDisk disk) => _filter ??= new KeyFilter(database, Overlays(), disk.TryReserveCache);
 
     public void ThrowIfFailed() => _failure?.Throw();
 
@@ -97,6 +95,13 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
             _open.Changes.TakeMemoryOf(written.Changes);
             _frozen.RemoveAt(0);
         }
+    }
+
+    private IEnumerable<EntryTable> Overlays()
+    {
+        foreach (var overlay in _frozen)
+            yield return overlay.Changes;
+        yield return _open.Changes;
     }
 
     private void Fail(Exception exception)

@@ -21,7 +21,7 @@ internal sealed class RecentReads(IEntryDatabase database)
     public long MissesInARow { get; private set; }
 
     /// <summary>The value is valid until the next call.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> key, KeyFilter? filter, out ReadOnlySpan<byte> value)
     {
         // A collision only costs a read, so the hash needs no random seed, which would keep a simulation from being replayed.
         var number = (int)(Checksum.Append(0, key) % Slots);
@@ -32,7 +32,7 @@ internal sealed class RecentReads(IEntryDatabase database)
             return known.Value >= 0;
         }
 
-        var length = database.Read(key, ref _value);
+        var length = filter is null ? database.Read(key, ref _value) : filter.Read(key, ref _value);
         value = _value.AsSpan(0, Math.Max(length, 0));
         if (key.Length + value.Length is <= MaxSlotBytes and var needed && needed > slot.Length)
             slot = _slots[number] = new byte[needed];

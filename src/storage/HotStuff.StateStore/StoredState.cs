@@ -45,6 +45,7 @@ internal sealed class StoredState : IStateBackend
     private readonly CancellationTokenSource _ending = new();
     private IStoredEntries? _live;
     private volatile ExceptionDispatchInfo? _failure;
+    private Height _committedAtStart;
     private bool _isSuspect;
     private volatile bool _isDistrusted;
 
@@ -107,6 +108,7 @@ internal sealed class StoredState : IStateBackend
     public void Start(Height committed)
     {
         var disk = _setup.Disk;
+        _committedAtStart = committed;
         _isSuspect = disk.IsSuspect;
         foreach (var name in disk.Names.Where(name => name is not (Live or SavedFeed.Name) && !Checkpoints.IsKept(name) && IsOwn(name)))
             disk.Delete(name);
@@ -143,8 +145,9 @@ internal sealed class StoredState : IStateBackend
         _completed = block;
         if (!block.IsEmpty)
             _pace.NoteCommands();
-        if (_entries.ReadsBeforeWrites && !block.IsEmpty && _live is OverlayEntries { FindsNothing: true } inserted)
-            inserted.BuildFilter(block.CommandCount);
+        // Filters take longer to pay off than the replay at startup lasts.
+        if (block.Height >= _committedAtStart)
+            (_live as OverlayEntries)?.UseFilter(_setup.Disk);
         _readAhead?.IsPaused = _live is OverlayEntries { FindsNothing: true };
         _readAhead?.Follow(block.Height);
         if (IsPaged)

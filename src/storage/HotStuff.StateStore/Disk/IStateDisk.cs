@@ -21,6 +21,9 @@ internal interface IStateDisk
 
     /// <summary>Deletes a database, if it exists.</summary>
     void Delete(string name);
+
+    /// <summary>Sets how much of the cache's memory the <see cref="KeyFilter"/> uses instead; false if that is too much.</summary>
+    bool TryReserveCache(long bytes) => bytes <= 16 * 1024 * 1024;
 }
 
 /// <summary>Ordered entries, and the progress record of their state. One thread writes, and any thread reads.</summary>

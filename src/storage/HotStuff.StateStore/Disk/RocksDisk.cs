@@ -94,6 +94,12 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     public static bool MarksDeletion(string ending) =>
         ending == Deleted || (ending.Split('-') is [Deleted, { Length: > 0 and <= 3 } number] && number.All(char.IsAsciiDigit));
 
+    public bool TryReserveCache(long bytes)
+    {
+        Native.Instance.rocksdb_cache_set_capacity(_cache.Value.Handle, (nuint)(cacheBytes - Math.Min(bytes, cacheBytes / 2)));
+        return bytes <= cacheBytes / 2;
+    }
+
     public string PathOf(string name) => Path.Combine(directory, name);
 
     /// <summary>Changes the directory durably.</summary>
