@@ -67,7 +67,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         _thread.WaitFor(MaxQueued - 1);
         entries.DropWritten();
         var progress = setup.State.BeginProgress();
-        var (changes, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
+        var (changes, last, isPaged) = (entries.Freeze(), setup.State.Last, setup.State.Limits.PagedCheckpoints);
         var written = new TaskCompletionSource();
         (_work, _written) = (0, _time.GetTimestamp());
         _thread.Run(() =>
@@ -79,7 +79,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
                     return;
                 _hasFailed = true;
                 Prepare(entries.Database);
-                Write(progress, changes, entries.Database, height, isPaged);
+                Write(progress, changes, entries.Database, last, isPaged);
                 link?.Invoke(entries.Database);
                 _hasFailed = false;
                 written.SetResult();
@@ -149,13 +149,15 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         setup.Store.Flush();
     }
 
-    private void Write(IStateSnapshot progress, IFrozenChanges changes, IEntryDatabase database, Height height, bool isPaged)
+    private void Write(IStateSnapshot progress, IFrozenChanges changes, IEntryDatabase database, Block? last, bool isPaged)
     {
+        var height = last?.Height ?? Height.Genesis;
         setup.Passes(StatePoint.BeforeBatch);
         if (!isPaged)
             changedKeys.Reset(height);
         using (var batch = database.Begin(PartsOf(progress)))
             changes.WriteTo(isPaged ? changedKeys.Record(height, batch, database) : batch);
         setup.Passes(StatePoint.AfterBatch);
+        changedKeys.Save(database.Notes, last?.Id ?? default);
     }
 }

@@ -300,7 +300,8 @@ internal sealed class StoredState : IStateBackend
                 var keepsDatabase = _setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints;
                 _entries.Stored = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
                 _completed = last;
-                _changedKeys.Reset(last.Height);
+                var checkpoint = _setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height <= last.Height);
+                _changedKeys.Resume(database.Notes, checkpoint?.Height ?? last.Height, last);
                 _setup.Runtime.Reached(RarePath.StateResumed);
                 return true;
             });

@@ -47,6 +47,8 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
         public double Backlog => disk.Backlog ?? database.Backlog;
 
+        public IDatabaseNotes Notes => database.Notes;
+
         public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => database.BytesBetween(first, last);
 
         public int Read(ReadOnlySpan<byte> key, ref byte[] buffer)

@@ -53,6 +53,8 @@ internal sealed class DriveStateDisk(Drive drive, SimulatedProcess process) : IS
 
         public double Backlog => drive.Backlog;
 
+        public IDatabaseNotes Notes => inner.Notes;
+
         public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => inner.BytesBetween(first, last);
 
         public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => Readable().Read(key, ref buffer);

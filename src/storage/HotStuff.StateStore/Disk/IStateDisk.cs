@@ -35,6 +35,8 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
     /// <summary>The write batches that await compaction, as a fraction of the maximum that reads can tolerate.</summary>
     double Backlog { get; }
 
+    IDatabaseNotes Notes { get; }
+
     /// <summary>Estimates the size of the entries between two keys, without reading them.</summary>
     long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last);
 
@@ -53,6 +55,20 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
 
     /// <summary>Makes a copy under an unused name. The copy shares all data files with this database.</summary>
     void Link(string name);
+}
+
+/// <summary>
+/// Numbered records beside a database. They are deleted with it, but are no part of its write batches or its copies. A note may be
+/// missing or damaged.
+/// </summary>
+internal interface IDatabaseNotes
+{
+    /// <summary>Empty if the note is absent or unreadable.</summary>
+    byte[] Read(long number);
+
+    void Write(long number, byte[] note);
+
+    void DeleteBelow(long number);
 }
 
 /// <summary>A write batch: changes in ascending key order, written atomically.</summary>

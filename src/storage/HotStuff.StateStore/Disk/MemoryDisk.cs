@@ -6,8 +6,8 @@ namespace HotStuff.StateStore;
 /// <summary>Databases in memory, for replicas without a data directory. Copies share an immutable tree.</summary>
 internal sealed class MemoryDisk : IStateDisk
 {
-    private static readonly Contents Empty = new(
-        ImmutableSortedSet.Create<Entry>(Comparer<Entry>.Create((one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key))), null);
+    private static readonly ImmutableSortedSet<Entry> Empty =
+        ImmutableSortedSet.Create<Entry>(Comparer<Entry>.Create((one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key)));
 
     private readonly ConcurrentDictionary<string, Contents> _databases = new(StringComparer.Ordinal);
 
@@ -15,7 +15,7 @@ internal sealed class MemoryDisk : IStateDisk
 
     public bool IsSuspect { get; set; }
 
-    public IEntryDatabase Open(string name) => new Database(this, name, _databases.GetOrAdd(name, Empty));
+    public IEntryDatabase Open(string name) => new Database(this, name, _databases.GetOrAdd(name, new Contents(Empty, null, new())));
 
     public IEntryDatabase OpenToRead(string name) => new Database(this, name, _databases[name]);
 
@@ -41,7 +41,18 @@ internal sealed class MemoryDisk : IStateDisk
 
     private sealed record Entry(byte[] Key, byte[] Value);
 
-    private sealed record Contents(ImmutableSortedSet<Entry> Entries, byte[]? Progress);
+    private sealed record Contents(ImmutableSortedSet<Entry> Entries, byte[]? Progress, MemoryNotes Notes);
+
+    private sealed class MemoryNotes : IDatabaseNotes
+    {
+        private ImmutableDictionary<long, byte[]> _notes = ImmutableDictionary<long, byte[]>.Empty;
+
+        public byte[] Read(long number) => _notes.GetValueOrDefault(number, []);
+
+        public void Write(long number, byte[] note) => _notes = _notes.SetItem(number, note);
+
+        public void DeleteBelow(long number) => _notes = _notes.RemoveRange(_notes.Keys.Where(own => own < number));
+    }
 
     private sealed class Database(MemoryDisk disk, string ownName, Contents contents) : IEntryDatabase
     {
@@ -52,6 +63,8 @@ internal sealed class MemoryDisk : IStateDisk
         public long Bytes => _contents.Entries.Sum(entry => (long)entry.Key.Length + entry.Value.Length);
 
         public double Backlog => 0;
+
+        public IDatabaseNotes Notes => _contents.Notes;
 
         public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
         {
@@ -77,11 +90,11 @@ internal sealed class MemoryDisk : IStateDisk
         public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
             byte[] record = [.. progress.SelectMany(part => part.ToArray())];
-            var kept = record.Length == 0 ? _contents.Progress : record;
-            return new Batch(_contents.Entries.ToBuilder(), entries => disk._databases[ownName] = _contents = new Contents(entries, kept));
+            var next = record.Length == 0 ? _contents : _contents with { Progress = record };
+            return new Batch(next.Entries.ToBuilder(), entries => disk._databases[ownName] = _contents = next with { Entries = entries });
         }
 
-        public void Link(string name) => disk.Add(name, _contents);
+        public void Link(string name) => disk.Add(name, _contents with { Notes = new() });
 
         public void Dispose()
         {

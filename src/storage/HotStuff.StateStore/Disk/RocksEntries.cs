@@ -49,6 +49,8 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         ? 0
         : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MaxFiles - UsualFiles);
 
+    public IDatabaseNotes Notes => new NoteFiles(_disk, name);
+
     // A closed handle would crash the process.
     private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
 

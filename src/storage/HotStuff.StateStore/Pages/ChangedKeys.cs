@@ -6,7 +6,7 @@ namespace HotStuff.StateStore;
 internal sealed record ChangedRange(byte[] First, byte[] Last);
 
 /// <summary>
-/// The keys changed by the latest write batches, in memory. Without them a checkpoint must read all entries. Thread-safe.
+/// The keys changed by the latest write batches. Without them a checkpoint must read all entries. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Keys that lie so close together that a checkpoint reads most pages between them anyway are kept as one range. So queues and bulk
@@ -20,7 +20,7 @@ internal sealed class ChangedKeys
     private const int KeysPerRange = 128;
 
     private readonly Lock _gate = new();
-    private readonly List<Run> _runs = [];
+    private readonly List<BatchKeys> _runs = [];
     private Height _since;
     private long _bytes;
 
@@ -51,6 +51,28 @@ internal sealed class ChangedKeys
         }
     }
 
+    /// <summary>Restarts tracking at a database's last block, with the changes since a checkpoint if all of them were saved.</summary>
+    public void Resume(IDatabaseNotes notes, Height checkpoint, Block last)
+    {
+        var saved = BatchKeys.TryLoad(notes, checkpoint, last);
+        Reset(saved is null ? last.Height : checkpoint);
+        foreach (var batch in saved ?? [])
+            Add(batch.Height, batch.Keys);
+    }
+
+    /// <summary>Saves the keys of the write batch that was just committed, and deletes the forgotten ones.</summary>
+    public void Save(IDatabaseNotes notes, BlockId last)
+    {
+        Height since;
+        BatchKeys? latest;
+        lock (_gate)
+            (since, latest) = (_since, _runs.LastOrDefault());
+        // Only blocks change entries.
+        if (latest is not null && latest.After < latest.Height)
+            latest.Save(notes, last);
+        notes.DeleteBelow(since.Number);
+    }
+
     /// <summary>Wraps the write batch that ends at a height, to record its keys when it is committed.</summary>
     public IEntryBatch Record(Height height, IEntryBatch batch, IEntryDatabase target) => new RecordedBatch(this, height, batch, target);
 
@@ -61,7 +83,7 @@ internal sealed class ChangedKeys
             return earlier >= _since ? Merge(_runs.FindAll(run => run.Height > earlier && run.Height <= later)) : null;
     }
 
-    private static IEnumerable<ChangedRange> Merge(List<Run> runs)
+    private static IEnumerable<ChangedRange> Merge(List<BatchKeys> runs)
     {
         var next = new PriorityQueue<ReadOnlyMemory<byte>, ChangedRange>(
             Comparer<ChangedRange>.Create((a, b) => a.First.AsSpan().SequenceCompareTo(b.First)));
@@ -83,20 +105,16 @@ internal sealed class ChangedKeys
         }
     }
 
-    private void Add(Run run)
+    private void Add(Height height, ReadOnlyMemory<byte> keys)
     {
         lock (_gate)
         {
-            if (run.Keys.Length > 0)
-                _runs.Add(run);
-            _bytes += run.Keys.Length;
+            _runs.Add(new BatchKeys(_runs is [.., var previous] ? previous.Height : _since, height, keys));
+            _bytes += keys.Length;
             if (_runs.Count > MaxBatches || _bytes > MaxBytes)
-                Reset(run.Height);
+                Reset(height);
         }
     }
-
-    /// <summary>The first and last key of each range of a write batch. For a single key, the last one is empty.</summary>
-    private sealed record Run(Height Height, byte[] Keys);
 
     private sealed class RecordedBatch(ChangedKeys owner, Height height, IEntryBatch batch, IEntryDatabase target) : IEntryBatch
     {
@@ -127,7 +145,7 @@ internal sealed class ChangedKeys
         public void Commit()
         {
             batch.Commit();
-            owner.Add(new Run(height, [.. _keys.WrittenSpan, .. _group.WrittenSpan]));
+            owner.Add(height, (byte[])[.. _keys.WrittenSpan, .. _group.WrittenSpan]);
         }
 
         public void Dispose() => batch.Dispose();
