@@ -54,6 +54,9 @@ internal interface IEntries : IEntrySource
 
     void Delete(ReadOnlySpan<byte> key);
 
+    /// <summary>Opens a cursor for entries that are not read again, and so should not fill a cache.</summary>
+    IEntryCursor OpenPass() => OpenCursor();
+
     /// <summary>Throws the exception of an earlier failed read, which the state machine may have caught.</summary>
     void ThrowIfFailed()
     {

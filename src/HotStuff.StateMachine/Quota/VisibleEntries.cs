@@ -23,6 +23,8 @@ internal sealed class VisibleEntries(IEntries stored, PayerTrailer trailer) : IE
 
     public IEntryCursor OpenCursor() => new Cursor(stored.OpenCursor(), trailer);
 
+    public IEntryCursor OpenPass() => new Cursor(stored.OpenPass(), trailer);
+
     public void ThrowIfFailed() => stored.ThrowIfFailed();
 
     private sealed class Cursor(IEntryCursor stored, PayerTrailer trailer) : IEntryCursor

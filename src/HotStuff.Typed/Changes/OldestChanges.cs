@@ -24,7 +24,7 @@ internal sealed class OldestChanges(EntryStore store)
     {
         _ahead.Clear();
         _generation = store.Generation;
-        using var cursor = store.Entries.OpenCursor();
+        using var cursor = store.Entries.OpenPass();
         cursor.Seek(Journal.KeyOf(clock.LastDropped + 1), Journal.KeyOf(clock.LastChange + 1));
         for (var bytes = 0; cursor.IsValid && _ahead.Count < MaxChanges && bytes < MaxBytes; cursor.Next())
         {

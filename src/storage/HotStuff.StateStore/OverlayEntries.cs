@@ -65,13 +65,9 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public void Delete(ReadOnlySpan<byte> key) => _open.Changes.PutRemoval(key);
 
-    public IEntryCursor OpenCursor()
-    {
-        IEntryCursor cursor = new SkippingCursor(new WatchedCursor(database.OpenCursor(), this), _deleted, overlay: null);
-        foreach (var overlay in _frozen)
-            cursor = overlay.OpenCursorOver(cursor);
-        return _open.OpenCursorOver(cursor);
-    }
+    public IEntryCursor OpenCursor() => Overlaid(database.OpenCursor());
+
+    public IEntryCursor OpenPass() => Overlaid(database.OpenPass(CancellationToken.None));
 
     /// <summary>From now on, lookups of absent keys build a <see cref="KeyFilter"/>, with memory from the disk's cache.</summary>
     public void UseFilter(IStateDisk disk) => _filter ??= new KeyFilter(database, Overlays(), disk.TryReserveCache);
@@ -95,6 +91,14 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
             _open.Changes.TakeMemoryOf(written.Changes);
             _frozen.RemoveAt(0);
         }
+    }
+
+    private IEntryCursor Overlaid(IEntryCursor written)
+    {
+        IEntryCursor cursor = new SkippingCursor(new WatchedCursor(written, this), _deleted, overlay: null);
+        foreach (var overlay in _frozen)
+            cursor = overlay.OpenCursorOver(cursor);
+        return _open.OpenCursorOver(cursor);
     }
 
     private IEnumerable<EntryTable> Overlays()
