@@ -123,6 +123,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true);
         Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
+        Native.Instance.rocksdb_block_based_options_set_enable_index_compression(tables.Handle, 0);
         // LZ4 takes less CPU time than writing the bytes that it saves. Zstandard takes more.
         return options.SetCompression(Compression.Lz4).SetBlockBasedTableFactory(tables);
     }
@@ -163,9 +164,10 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         // By default the limit is divided among 64 shards, some of which are full long before it is reached.
         .SetTableCacheNumShardbits(0)
         .SetMaxBackgroundCompactions(1)
-        .SetLevel0FileNumCompactionTrigger(ServesCommands ? 4 : 8)
+        // Most of a write batch is the client table and the change feed. Later batches replace both, so waiting saves rewriting them.
+        .SetLevel0FileNumCompactionTrigger(8)
         // Each compaction of level 0 rewrites the level below it, so keep that level small. This size also limits level 0.
-        .SetMaxBytesForLevelBase(ServesCommands ? 64 * MiB : 512 * MiB)
+        .SetMaxBytesForLevelBase(ServesCommands ? 128 * MiB : 512 * MiB)
         // One large fsync at the end of a file would delay the fsyncs of votes.
         .SetBytesPerSync(1 * MiB)
         .SetMaxManifestFileSize(1 * MiB)
