@@ -17,7 +17,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     private readonly RecentReads _recent = new(database);
     private Overlay _open = new();
     private KeyFilter? _filter;
-    private long _seeks;
+    private long _cursorReads;
     private ExceptionDispatchInfo? _failure;
 
     public IEntryDatabase Database => database;
@@ -26,7 +26,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public long ChangedBytes => _open.Changes.Bytes;
 
-    public long Reads => _recent.Loaded + _seeks;
+    public long Reads => _recent.Loaded + _cursorReads;
 
     /// <summary>Whether all recent reads of the database were of absent keys, as when commands only insert.</summary>
     public bool FindsNothing => _recent.MissesInARow >= ManyMisses;
@@ -65,9 +65,10 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public void Delete(ReadOnlySpan<byte> key) => _open.Changes.PutRemoval(key);
 
-    public IEntryCursor OpenCursor() => Overlaid(database.OpenCursor());
+    public IEntryCursor OpenCursor() => Overlaid(new WatchedCursor(database.OpenCursor(), this, countsEntries: false));
 
-    public IEntryCursor OpenPass() => Overlaid(database.OpenPass(CancellationToken.None));
+    // A pass takes the place of one lookup per command. Counting its entries keeps the replay short on a chain that reads nothing else.
+    public IEntryCursor OpenPass() => Overlaid(new WatchedCursor(database.OpenPass(CancellationToken.None), this, countsEntries: true));
 
     /// <summary>From now on, lookups of absent keys build a <see cref="KeyFilter"/>, with memory from the disk's cache.</summary>
     public void UseFilter(IStateDisk disk) => _filter ??= new KeyFilter(database, Overlays(), disk.TryReserveCache);
@@ -78,7 +79,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
     {
         _frozen.Add(_open);
         _open = new Overlay();
-        (_recent.Loaded, _seeks) = (0, 0);
+        (_recent.Loaded, _cursorReads) = (0, 0);
         return _frozen[^1];
     }
 
@@ -95,7 +96,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     private IEntryCursor Overlaid(IEntryCursor written)
     {
-        IEntryCursor cursor = new SkippingCursor(new WatchedCursor(written, this), _deleted, overlay: null);
+        IEntryCursor cursor = new SkippingCursor(written, _deleted, overlay: null);
         foreach (var overlay in _frozen)
             cursor = overlay.OpenCursorOver(cursor);
         return _open.OpenCursorOver(cursor);
@@ -114,7 +115,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         failed(exception);
     }
 
-    private sealed class WatchedCursor(IEntryCursor cursor, OverlayEntries owner) : IEntryCursor
+    private sealed class WatchedCursor(IEntryCursor cursor, OverlayEntries owner, bool countsEntries) : IEntryCursor
     {
         private enum Step
         {
@@ -141,7 +142,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
         private void Move(Step step, ReadOnlySpan<byte> key, byte[]? bound)
         {
-            owner._seeks += step == Step.Next ? 0 : 1;
+            owner._cursorReads += step != Step.Next || countsEntries ? 1 : 0;
             try
             {
                 if (step == Step.Seek)

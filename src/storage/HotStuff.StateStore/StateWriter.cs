@@ -26,7 +26,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
 
     // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it add one ReadingTime, so that
     // the load on the disk does not rise as the table fills.
-    private const int ProgressBytesPerReadingTime = 1024 * 1024;
+    private const int ProgressBytesPerReadingTime = 2 * 1024 * 1024;
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 

@@ -9,18 +9,21 @@ public sealed class OldestChangesTests
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
 
     [Fact]
-    public void A_full_feed_on_disk_drops_its_changes_without_a_lookup_for_each()
+    public void A_full_feed_on_disk_reads_many_dropped_changes_at_once_and_each_counts_towards_a_write_batch()
     {
         var (entries, oldest) = (Restore(changeBytes: 20), new OldestChanges(_store));
         var clock = new Clock { LastChange = Changes, ChangeBytes = Journal.MaxBytes };
+        HashSet<long> reads = [];
 
         for (var number = 1; number <= Changes; number++)
         {
             Journal.Add(_store, oldest, ref clock, new byte[20]);
             Assert.Equal((number, 2L * number, Journal.MaxBytes), (clock.LastDropped, clock.DroppedHeight, clock.ChangeBytes));
+            reads.Add(entries.Reads);
         }
 
-        Assert.InRange(entries.Reads, 1, Changes / 100);
+        Assert.InRange(reads.Count, 1, 10);
+        Assert.InRange(entries.Reads, Changes, Changes + 10);
     }
 
     [Fact]
