@@ -272,6 +272,7 @@ public sealed class Replica
             case ReplicaEvent.VoteReceived received:
                 _votes.OnVote(received.Vote.Value);
                 _relay.OnVote(received.Vote.Value);
+                _abstention.OnVote(received.Vote.Value);
                 break;
             case ReplicaEvent.Echoed echoed:
                 OnEcho(echoed.Message);
@@ -327,6 +328,7 @@ public sealed class Replica
                     OnCheckpoint(fetched.Root.Value);
                 break;
             case ReplicaEvent.PeerLost lost:
+                _abstention.OnDisconnected(lost.Peer);
                 if (_leadership.NoteDisconnected(lost.Peer))
                     _pool.Reroute();
                 break;

@@ -24,6 +24,9 @@ internal sealed class Abstention(
     // The members whose last proposal came before their failures were cleared.
     private readonly HashSet<ReplicaId> _retried = [];
 
+    // The members that have not voted since they were disconnected, and so may still be catching up.
+    private readonly HashSet<ReplicaId> _lagging = [];
+
     public bool IsAbstaining => _block?.View == pacemaker.View;
 
     /// <summary>
@@ -51,9 +54,9 @@ internal sealed class Abstention(
             return;
 
         // One certified block would reset the length of a member's exclusions, so a slow member first has to pay off half of the limit.
-        // Disconnected members count, because a new exclusion could end theirs.
+        // Absent members count, because a new exclusion could end theirs.
         var limit = _slow.Contains(block.Proposer) ? LeaderDebts.Limit / 2 : LeaderDebts.Limit;
-        if (!debts.Exceeds(block.Proposer, limit, leadership.IsDisconnected))
+        if (!debts.Exceeds(block.Proposer, limit, member => IsAbsent(member, block)))
         {
             // A block lists its own proposer only in the first turn after an exclusion, which the other replicas may still refuse.
             if (!Lists(block, block.Proposer))
@@ -81,6 +84,14 @@ internal sealed class Abstention(
             _retried.Remove(block.Proposer);
     }
 
+    public void OnDisconnected(ReplicaId member) => _lagging.Add(member);
+
+    public void OnVote(Vote vote)
+    {
+        if (!leadership.IsDisconnected(vote.From) && vote.Statement.View >= tree.Root.View)
+            _lagging.Remove(vote.From);
+    }
+
     public bool Withholds(Block block) => _block?.Id == block.Id;
 
     /// <summary>
@@ -99,6 +110,10 @@ internal sealed class Abstention(
     }
 
     private static bool Lists(Block block, ReplicaId member) => block.Suspensions.Any(one => one.Replica == member);
+
+    // An excluded member has no debts only because it does not lead. While it catches up, it slows down the others' links.
+    private bool IsAbsent(ReplicaId member, Block block) =>
+        leadership.IsDisconnected(member) || (_lagging.Contains(member) && Lists(block, member));
 
     private bool IsExcludedAsSlow(ReplicaId member) => tree.Root.Suspensions.Any(one =>
         one.Replica == member && one.Until > tree.Root.View && (_slow.Contains(member) || (one.Failures > 1 && _retried.Contains(member))));

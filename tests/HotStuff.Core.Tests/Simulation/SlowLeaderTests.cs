@@ -128,6 +128,24 @@ public class SlowLeaderTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Nobody_abstains_while_an_excluded_replica_has_reconnected_but_does_not_vote_yet()
+    {
+        var cluster = new BusyCluster().Cluster;
+        var others = cluster.Replicas.Take(3).ToList();
+        cluster.Replicas[3].Crash();
+        others.ForEach(replica => replica.Advance(new ReplicaEvent.PeerLost(Last)));
+        cluster.Run(TimeSpan.FromMilliseconds(400));
+        var before = others[0].Status;
+
+        others.ForEach(replica => replica.Advance(new ReplicaEvent.PeerProven(Last)));
+        others.ForEach(replica => replica.Replica.Debts.OnEquivocation(new ReplicaId(2)));
+        cluster.Run(TimeSpan.FromMilliseconds(300));
+
+        Assert.Equal(before.Timeouts, others[0].Status.Timeouts);
+        Assert.True(others[0].Status.View > before.View.Plus(8));
+    }
+
+    [Fact]
     public void Commands_that_a_peer_hides_from_an_idle_leader_do_not_make_that_leader_slow()
     {
         var busy = new BusyCluster { HasClients = false };
