@@ -100,7 +100,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: The file system with the archive of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The node stops when it is full.
+          summary: The file system with the archive of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. When it is full, the data disk fills instead.
           manual: docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: HotStuffArchiveDiskFills

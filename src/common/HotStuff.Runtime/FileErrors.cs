@@ -12,7 +12,7 @@ internal static class FileErrors
     private const int FileTooLarge = unchecked((int)0x800700DF);
 
     private static readonly string[] LocalCauses =
-        ["Permission denied", "File too large", "quota exceeded", "Too many open files", "Cannot allocate memory"];
+        ["Permission denied", "File too large", "Too many open files", "Cannot allocate memory"];
 
     public static bool Is(Exception problem) => problem is IOException or UnauthorizedAccessException || IsTooLarge(problem);
 
@@ -21,7 +21,8 @@ internal static class FileErrors
 
     /// <summary>Also recognizes the errors of RocksDB, which have no code, and use the words of Unix on all systems.</summary>
     public static bool IsDiskFull(Exception problem) =>
-        problem.HResult is DiskFull or HandleDiskFull || problem.Message.Contains("No space left", StringComparison.Ordinal);
+        problem.HResult is DiskFull or HandleDiskFull || problem.Message.Contains("No space left", StringComparison.Ordinal)
+        || problem.Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether this process lacks space, memory, file handles or a permission, which says nothing about the data.</summary>
     /// <remarks>RocksDB's errors have only a text, and .NET has the same texts on Unix.</remarks>

@@ -4,11 +4,14 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Runs the <see cref="Archiver"/> periodically. If the archive cannot be written, the node stops.</summary>
+/// <summary>Runs the <see cref="Archiver"/> periodically. Any failure but a full disk stops the node.</summary>
 internal sealed class ArchiveActor(ArchivedStore store) : UntypedActor, IWithTimers
 {
     // Each step ends with an fsync, which competes with those of votes.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    // Each attempt writes the whole open file again.
+    private static readonly TimeSpan WhileFull = TimeSpan.FromSeconds(15);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -21,7 +24,7 @@ internal sealed class ArchiveActor(ArchivedStore store) : UntypedActor, IWithTim
         else if (ArchiveSome())
             Self.Tell(message);
         else
-            Timers.StartSingleTimer(nameof(Step), message, Interval);
+            Timers.StartSingleTimer(nameof(Step), message, store.IsFull ? WhileFull : Interval);
     }
 
     protected override void PostStop()

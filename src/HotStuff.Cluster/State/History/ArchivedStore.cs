@@ -15,6 +15,7 @@ internal sealed class ArchivedStore : IReplicaStore
     private readonly ArchiveDirectory _directory;
     private readonly Lock _archiving = new();
     private StoreException? _failure;
+    private volatile StoreException? _lackOfSpace;
     private long _prunableBelow;
     private long _archived;
 
@@ -36,6 +37,9 @@ internal sealed class ArchivedStore : IReplicaStore
 
     public ArchiveStatus Status => new(_directory.FullName, new Height(Volatile.Read(ref _archived)));
 
+    /// <summary>Whether the last step found no space. The store keeps its blocks until a step succeeds.</summary>
+    public bool IsFull => _lackOfSpace is not null;
+
     public Height CommittedHeight => _store.CommittedHeight;
 
     public Height OldestHeight => _store.OldestHeight;
@@ -50,8 +54,8 @@ internal sealed class ArchivedStore : IReplicaStore
 
     public ISnapshotStore Snapshots => _store.Snapshots;
 
-    /// <summary>Copies some blocks to the archive, and returns whether there are more.</summary>
-    /// <exception cref="StoreException">The archive cannot be written, or is damaged, missing or of another chain.</exception>
+    /// <summary>Copies some blocks to the archive, and returns whether more can be copied at once.</summary>
+    /// <exception cref="StoreException">The disk has failed, or the archive is damaged, missing or of another chain.</exception>
     public bool ArchiveSome()
     {
         lock (_archiving)
@@ -67,7 +71,21 @@ internal sealed class ArchivedStore : IReplicaStore
                 _directory.Claim();
                 Volatile.Write(ref _prunableBelow, Archiver.PrunableBelow.Number);
                 Volatile.Write(ref _archived, Archiver.Archived.Number);
+                if (IsFull)
+                    Warnings.Enqueue($"the archive in {_directory.FullName} has space again, and is catching up");
+                _lackOfSpace = null;
                 return hasMore;
+            }
+            catch (IOException e) when (FileErrors.IsDiskFull(e))
+            {
+                // All members' archives grow alike, so stopping here could halt the chain.
+                Volatile.Write(ref _prunableBelow, 0);
+                Archiver.Close();
+                var problem = _directory.Unwritable(e);
+                if (!IsFull)
+                    Warnings.Enqueue($"{problem.Message}. The data directory keeps all blocks until you free some space");
+                _lackOfSpace = problem;
+                return false;
             }
             catch (Exception e)
             {
@@ -86,6 +104,8 @@ internal sealed class ArchivedStore : IReplicaStore
         {
             while (ArchiveSome())
                 continue;
+            if (_lackOfSpace is { } full)
+                throw new StoreException($"{full.Message}. A snapshot must replace blocks that it lacks: free space and start again", full);
             _store.Restart(root);
         }
     }

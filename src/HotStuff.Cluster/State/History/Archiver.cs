@@ -66,7 +66,10 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         return bytes >= StepBytes;
     }
 
-    public void Dispose()
+    public void Dispose() => Close();
+
+    /// <summary>The next step opens the files again, and repairs them as after a crash.</summary>
+    public void Close()
     {
         try
         {
@@ -74,8 +77,10 @@ internal sealed class Archiver(string directory, Genesis genesis, IReplicaStore 
         }
         catch (IOException)
         {
-            // A step has failed on a full disk. The next start writes the buffered records again.
+            // A step has failed on a full disk. The buffered records are written again later.
         }
+
+        (_files, _checkpointed, _proven, _comparedIn) = (null, default, default, default);
     }
 
     /// <summary>Whether a salvage or a restore has dropped archived blocks. Both begin an epoch, which shows that early.</summary>

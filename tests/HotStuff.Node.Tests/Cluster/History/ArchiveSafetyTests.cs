@@ -28,6 +28,29 @@ public sealed class ArchiveSafetyTests : IDisposable
         _files.Dispose();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    [InlineData(700)]
+    public void A_node_keeps_the_blocks_that_a_full_archive_lacks_and_archives_them_when_there_is_space(int freeBytes)
+    {
+        Start(SmallFiles);
+        Advance(4);
+        _disk.FreeBytes = freeBytes;
+        _node!.Commit(Chain.Lost[4..10]);
+
+        Assert.False(_node.ArchiveSome());
+        AssertFails("free space and start again", () => _node.Restart(Chain.Lost[11]));
+        _node.Prune(new Height(10));
+
+        Assert.Equal((true, new Height(4)), (_node.IsFull, _blocks.OldestHeight));
+        Assert.Contains("No space left", Assert.Single(_node.Warnings), StringComparison.Ordinal);
+        _disk.FreeBytes = int.MaxValue;
+        Advance(12);
+        Assert.False(_node.IsFull);
+        AssertAllBlocksIn(Archive);
+    }
+
     [Fact]
     public void The_bytes_of_a_failed_fsync_are_written_again_before_their_blocks_are_pruned()
     {
@@ -335,7 +358,9 @@ public sealed class ArchiveSafetyTests : IDisposable
 
         public bool FailsNextFsync { get; set; }
 
-        public override FileStream Open(string path, FileMode mode) => new TrackedFile(path, mode, _dirty);
+        public long FreeBytes { get; set; } = int.MaxValue;
+
+        public override FileStream Open(string path, FileMode mode) => new TrackedFile(path, mode, this);
 
         public override void Flush(FileStream file)
         {
@@ -349,13 +374,17 @@ public sealed class ArchiveSafetyTests : IDisposable
                 throw new IOException("fsync failed");
         }
 
-        private sealed class TrackedFile(string path, FileMode mode, HashSet<int> dirty)
+        private sealed class TrackedFile(string path, FileMode mode, CachingDisk disk)
             : FileStream(path, mode, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0)
         {
             public override void Write(byte[] buffer, int offset, int count)
             {
-                dirty.UnionWith(Enumerable.Range((int)Position, count));
-                base.Write(buffer, offset, count);
+                var (length, fitting) = (Length, (int)Math.Min(count, Length - Position + disk.FreeBytes));
+                disk._dirty.UnionWith(Enumerable.Range((int)Position, fitting));
+                base.Write(buffer, offset, fitting);
+                disk.FreeBytes -= Length - length;
+                if (fitting < count)
+                    throw new IOException("No space left on device");
             }
         }
     }
