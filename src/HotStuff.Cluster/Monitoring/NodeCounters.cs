@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using HotStuff.Consensus;
 
@@ -9,6 +10,7 @@ public sealed class NodeCounters
 {
     private readonly long[] _refusals = new long[Enum.GetValues<Refusal>().Length];
     private readonly long[] _entries = new long[Enum.GetValues<EntryReason>().Length];
+    private readonly ConcurrentDictionary<ReplicaId, long> _unpaidBytes = new();
     private long _unauthenticated;
     private long _blocks;
     private long _commands;
@@ -31,6 +33,12 @@ public sealed class NodeCounters
     internal long StatesDiscarded => Volatile.Read(ref _statesDiscarded);
 
     internal void DiscardedState() => Interlocked.Increment(ref _statesDiscarded);
+
+    /// <summary>The size of the batches in a leader's blocks for which no member's history quota has paid.</summary>
+    internal long UnpaidBytesOf(ReplicaId leader) => _unpaidBytes.GetValueOrDefault(leader);
+
+    internal void Unpaid(ReplicaId leader, long bytes) =>
+        _unpaidBytes.AddOrUpdate(leader, static (_, added) => added, static (_, sum, added) => sum + added, bytes);
 
     /// <summary>Counts a rejected input.</summary>
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);

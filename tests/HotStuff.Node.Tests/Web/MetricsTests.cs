@@ -72,6 +72,8 @@ public sealed partial class MetricsTests
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Counters.Entered(EntryReason.TimeoutCertificate);
         server.Node.Counters.Refused(Refusal.BadSignature);
+        server.Node.Counters.Unpaid(new ReplicaId(2), 300);
+        server.Node.Counters.Unpaid(new ReplicaId(2), 400);
         server.Node.Links.Count(LinkRefusal.TooMany);
         TransportCounters.Of(server.Node.ConsensusSystem).Count(TransportRefusal.NotAPeer);
 
@@ -80,6 +82,7 @@ public sealed partial class MetricsTests
         Assert.Equal(12, Value(metrics, "hotstuff_view"));
         Assert.Equal(8, Value(metrics, "hotstuff_executed_height"));
         Assert.Equal(7, Value(metrics, "hotstuff_archived_height"));
+        Assert.Matches("hotstuff_validator_unpaid_bytes_total{[^}]*validator=\"r2\"} 700", metrics);
         Assert.Equal(1_800_000_000, Value(metrics, "hotstuff_last_backup_timestamp_seconds"));
         Assert.Equal(70, Value(metrics, "hotstuff_commands_total"));
         Assert.Equal(512, Value(metrics, "hotstuff_mempool_bytes"));

@@ -105,6 +105,8 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
                 {
                     HistoryPayer = setup.State.HistoryPayerOf(index),
                 });
+                if (bills[^1].HistoryPayer is null)
+                    setup.Counters.Unpaid(block.Proposer, batch.Encoded.Length);
             }
 
             took.Clear();

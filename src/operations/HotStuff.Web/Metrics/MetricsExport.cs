@@ -20,7 +20,7 @@ internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
         .AddView(instrument => metrics?.IsOfAnotherNode(instrument) == true ? MetricStreamConfiguration.Drop
             : instrument is Histogram<double> or Histogram<int> ? null
-            : instrument.Name is NodeMetrics.ValidatorWorking or NodeMetrics.ValidatorSlow
+            : instrument.Name is NodeMetrics.ValidatorWorking or NodeMetrics.ValidatorSlow or NodeMetrics.ValidatorUnpaid
                 ? new MetricStreamConfiguration { CardinalityLimit = Consensus.Committee.MaxSize + MaxSeries }
             : instrument.Name is NodeMetrics.Requests or NodeMetrics.RequestTime or NodeMetrics.TableOperations
                 ? new MetricStreamConfiguration { CardinalityLimit = Math.Max(MaxSeries, metrics?.RequestSeries ?? 0) }

@@ -18,6 +18,7 @@ internal sealed class NodeMetrics : IDisposable
     public const string TableOperations = "hotstuff.table_operations_peak";
     public const string ValidatorWorking = "hotstuff.validator_working";
     public const string ValidatorSlow = "hotstuff.validator_slow";
+    public const string ValidatorUnpaid = "hotstuff.validator_unpaid";
     public const string StorageUsed = "hotstuff.storage_used";
     public const string HistoryUsed = "hotstuff.history_used";
     public const string ResponsesUsed = "hotstuff.responses_used";
@@ -120,6 +121,11 @@ internal sealed class NodeMetrics : IDisposable
             ValidatorSlow,
             "1 if this replica finds the validator slow as a leader, else 0",
             (validator, report) => report.Status.SlowMembers.Contains(validator));
+        _meter.CreateObservableCounter(
+            ValidatorUnpaid,
+            () => node.Configuration.Committee.Members.Select(one => Of(one, node.Counters.UnpaidBytesOf(one))),
+            "By",
+            "Size of the batches in the validator's blocks for which no member's history quota has paid");
 
         bool IsVoting() => node.Configuration.Committee.Contains(node.Self);
 
@@ -129,8 +135,10 @@ internal sealed class NodeMetrics : IDisposable
             unit: null,
             help);
 
-        Measurement<long> Flag(Consensus.ReplicaId validator, bool value) => new(
-            value ? 1 : 0,
+        Measurement<long> Flag(Consensus.ReplicaId validator, bool value) => Of(validator, value ? 1 : 0);
+
+        Measurement<long> Of(Consensus.ReplicaId validator, long value) => new(
+            value,
             _replica,
             new("validator", validator.ToString()),
             new("member", node.Owners.Of(validator) ?? ""));
