@@ -14,6 +14,16 @@ public sealed class ChainHealthTests
     private static readonly StatusReply Good = Says(Ready);
 
     [Fact]
+    public void Empty_blocks_are_no_progress_while_commands_wait()
+    {
+        var busy = new StatusReply(Good) { PendingCommands = 3 };
+        var first = Of(busy, busy, busy, busy).Chain;
+        var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(50) })] };
+
+        Assert.Equal(ChainVerdict.Unknown, new ChainHealth(later, Names, first).Verdict);
+    }
+
+    [Fact]
     public void The_verdict_names_the_owner_of_a_replica_that_is_down()
     {
         var health = Of(Good, Good, Good, null);
@@ -103,7 +113,7 @@ public sealed class ChainHealthTests
         busy =>
         {
             var first = Of(busy, busy, busy, busy).Chain;
-            var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(1) })] };
+            var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(1), CommandsExecuted = 1 })] };
 
             Assert.True(Since(first) is { Verdict: ChainVerdict.Unknown, MayImprove: true });
             Assert.StartsWith("the chain makes no progress", Since(first).Failure(), StringComparison.Ordinal);

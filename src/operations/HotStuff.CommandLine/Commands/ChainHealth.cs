@@ -130,8 +130,12 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     private static ReplicaCondition Observe(NodeStatus? status, ChainStatus now, ChainStatus? earlier)
     {
         var before = earlier?.Replicas.FirstOrDefault(one => one?.Replica == status?.Replica);
-        var isStuck = HasWork(status) && HasWork(before) && (status!.Epoch, status.Executed) == (before!.Epoch, before.Executed);
+        var isStuck = HasWork(status) && HasWork(before) && ProgressOf(status!) == ProgressOf(before!);
         return ConditionOf(status, now) is var own && own == Ready && isStuck ? NoProgress : own;
+
+        // Empty blocks do not help a command that waits.
+        (Epoch, long) ProgressOf(NodeStatus one) =>
+            (one.Epoch, before!.PendingCommands > 0 ? one.CommandsExecuted + one.Duplicates : one.Executed.Number);
 
         bool HasWork(NodeStatus? one) =>
             one is not null && (one.PendingCommands > 0 || one.Committed > one.Executed || one.Epoch > now.Configuration.Epoch);
@@ -155,7 +159,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         Behind => "catching up",
         Stalled => "commands are waiting, and nothing is committed",
         InSalvage => "following a salvage, and ordering no commands until its epoch begins",
-        NoProgress => "work is waiting, and no block was executed during this check",
+        NoProgress => "work is waiting, and none was executed during this check",
         _ => "not ready",
     };
 }
