@@ -180,6 +180,8 @@ public abstract class TypedStateMachine
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
         _queries.TryRead(next, query, result);
 
+    bool ITimedMachine.AwaitsTimer(ReadOnlySpan<byte> query, DateTimeOffset time) => _queries.AwaitsTimer(query, time);
+
     VersionStep IVersionedMachine.StepTowardsVersion(in CommandContext context) => _versions.StepWithoutCommand(context);
 
     bool IChangeFeed.FiltersFor(ClientGrant grant) => _feed.FiltersFor(grant);

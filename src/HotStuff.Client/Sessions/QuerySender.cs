@@ -64,7 +64,10 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         EpochLinks replicas, ReadOnlyMemory<byte> query, ClientId client, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var timeout = ClientOptions.ForTimer(Shorter(options.ResendAfter, options.OverallTimeout) / 2);
+        // Under a history quota, replicas hold a read for a due timer, and decline it after 1.5 s at most. That must not count as silence.
+        var timeout = ClientOptions.ForTimer(replicas.Configuration.Limits.HistoryQuota is null
+            ? Shorter(options.ResendAfter, options.OverallTimeout) / 2
+            : Shorter(options.ResendAfter, options.OverallTimeout / 4) * 2);
         if (query.Length > ExecutionRules.MaxQueryBytes(replicas.Configuration.Limits)
             || replicas.All.Count(link => link.Welcome is { ServesLatest: true }) < replicas.Committee.Quorum
             || (_latestTimedOutAt is { } last && _time.GetElapsedTime(last.Value) < TimeoutsInLatestPause * timeout))

@@ -10,4 +10,7 @@ internal interface ITimedMachine
     /// <param name="query">The query.</param>
     /// <param name="result">Receives the answer.</param>
     bool TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result);
+
+    /// <summary>Whether a read that arrives at this time must see a timer that has not run. Runs none of the rules.</summary>
+    bool AwaitsTimer(ReadOnlySpan<byte> query, DateTimeOffset time);
 }

@@ -256,13 +256,19 @@ public sealed partial class ReplicatedState
 
     internal IChangeFeed? Feed => _machine as IChangeFeed;
 
+    /// <inheritdoc cref="ITimedMachine.AwaitsTimer"/>
+    internal bool AwaitsTimer(ReadOnlySpan<byte> query, DateTimeOffset time) =>
+        (_machine as ITimedMachine)?.AwaitsTimer(query, time) == true;
+
     /// <summary>Answers a query in place of an ordered read; false if it is denied, or if only a block gives the right answer.</summary>
-    internal bool TryQueryLatest(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    /// <remarks>It need not see the timers that became due after <paramref name="arrivedAt"/>.</remarks>
+    internal bool TryQueryLatest(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result, DateTimeOffset? arrivedAt = null)
     {
         if (_machine is not ITimedMachine timed)
             return Query(client, query, result) is null;
         var next = ContextOf(client);
-        var isAnswered = _clients.Access?.WhyNotQuery(next.Grant, next.Time, _machine, query) is null && timed.TryRead(next, query, result);
+        var isAnswered = _clients.Access?.WhyNotQuery(next.Grant, next.Time, _machine, query) is null
+            && timed.TryRead(next with { Time = arrivedAt ?? next.Time }, query, result);
         ThrowIfFailed();
         return isAnswered;
     }
@@ -332,7 +338,7 @@ public sealed partial class ReplicatedState
     internal void ThrowIfFailed() => Stored?.Store.Stored.ThrowIfFailed();
 
     // A slow clock must not revive a grant that has already expired for commands.
-    private DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;
+    internal DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;
 
     /// <summary>The context of a client's request that runs between blocks.</summary>
     private CommandContext ContextOf(ClientId client) =>

@@ -46,6 +46,10 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
         return !state.HasReadNow && answer.Length <= MaxReadBytes;
     }
 
+    /// <inheritdoc cref="ITimedMachine.AwaitsTimer"/>
+    public bool AwaitsTimer(ReadOnlySpan<byte> query, DateTimeOffset time) =>
+        state.Due.NextTimer <= time.ToUnixTimeMilliseconds() && query is [(byte)RequestKind.Query, ..] && !OwnersQuery.Is(query);
+
     /// <summary>Runs a query of a block. Its response has the number of the last change after the kind byte.</summary>
     public byte[] RunOrdered(ReadOnlySpan<byte> call)
     {

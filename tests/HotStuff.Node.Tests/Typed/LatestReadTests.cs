@@ -57,6 +57,27 @@ public sealed class LatestReadTests
         Assert.Equal(sent + 1, client.Statistics.SegmentsSent);
     }
 
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Under_a_history_quota_a_read_sees_a_due_timer_without_being_ordered()
+    {
+        var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { HistoryQuota = 1 << 30 } };
+        await using var cluster = await TestCluster.CreateAsync<Metronome>(new() { Chain = chain, Replicas = 1, Authorities = ["alpha"] });
+        var client = new TypedClient(cluster.As("alpha"));
+        await client.SendAsync(new Do());
+
+        // A busy machine can delay a tick beyond the wait.
+        await Eventually.Holds(async () =>
+        {
+            var began = DateTimeOffset.UtcNow;
+            byte[] query = [(byte)RequestKind.Query, .. Call(nameof(AskTime), "{}")];
+            if (await client.Client.TryQueryLatestAsync(query) is not { } answer)
+                return false;
+            Assert.True(System.Text.Json.JsonSerializer.Deserialize<DateTimeOffset>(answer.Result.Span[1..]) > began);
+            return true;
+        });
+    }
+
     private string? TryRead(string name, CommandContext next)
     {
         var result = new ArrayBufferWriter<byte>();
@@ -66,6 +87,20 @@ public sealed class LatestReadTests
     }
 
     public sealed record AskTime : IQuery<DateTimeOffset>;
+
+    /// <summary>A timer is always due.</summary>
+    public sealed class Metronome : TypedStateMachine
+    {
+        private readonly Table<int, DateTimeOffset> _next = new("next");
+
+        public string Apply(Do command)
+        {
+            Schedule(_next[0] = Now.AddMilliseconds(1), command);
+            return "set";
+        }
+
+        public DateTimeOffset Query(AskTime query) => _next[0];
+    }
 
     public sealed class Kitchen : TypedStateMachine
     {

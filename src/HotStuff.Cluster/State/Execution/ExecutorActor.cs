@@ -326,6 +326,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         /// <summary>Names a linearizable query in its answer; null for other queries.</summary>
         internal ByteString? LatestDigest { get; init; }
+
+        /// <summary>The query waits for the timers that are due by this time; null if it waits for none.</summary>
+        internal DateTimeOffset? ArrivedAt { get; init; }
     }
 
     /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>

@@ -43,7 +43,10 @@ internal sealed class QueryScheduler(
 
     public void Ask(ExecutorActor.Ask ask, IActorRef asker)
     {
-        if (ask.AtLeast <= state.Height)
+        // Ordering the read would be faster than waiting for a tick, but the reader's quota would pay for other members' timers.
+        if (state.HistoryLedger is not null && ask is { LatestDigest: not null, ArrivedAt: null })
+            ask = ask with { ArrivedAt = state.Now };
+        if (CanAnswer(ask))
             MakeReady(ask, asker);
         else if (ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead && ask.Waiting?.TryBegin(ask.Query.Length) == true)
             _waiting.Add(new Waiting(ask, asker, Time.GetTimestamp()));
@@ -90,7 +93,7 @@ internal sealed class QueryScheduler(
         scheduleRun();
     }
 
-    /// <summary>Wakes the queries whose minimum height has been reached, and the overdue ones.</summary>
+    /// <summary>Wakes the queries that can be answered, and the overdue ones.</summary>
     public void OnExecuted()
     {
         if (_waiting.Count == 0)
@@ -98,7 +101,7 @@ internal sealed class QueryScheduler(
         var now = Time.GetTimestamp();
         _waiting.RemoveAll(waiting =>
         {
-            var isOver = waiting.Ask.AtLeast <= state.Height || Time.GetElapsedTime(waiting.Since, now) >= MaxWait;
+            var isOver = CanAnswer(waiting.Ask) || Time.GetElapsedTime(waiting.Since, now) >= MaxWait;
             if (isOver)
                 Wake(waiting.Ask, waiting.Asker);
             return isOver;
@@ -107,6 +110,9 @@ internal sealed class QueryScheduler(
 
     private static void Wake(ExecutorActor.Ask ask, IActorRef asker) =>
         ask.Waiting!.End(ask.Query.Length, () => asker.Tell(ask with { Waiting = null }, ActorRefs.NoSender));
+
+    private bool CanAnswer(ExecutorActor.Ask ask) =>
+        ask.AtLeast <= state.Height && !(ask.ArrivedAt is { } time && state.AwaitsTimer(ask.Query.Span, time));
 
     private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
     {
@@ -136,7 +142,7 @@ internal sealed class QueryScheduler(
             {
                 denial = state.Query(ask.Client, ask.Query.Span, _answer);
             }
-            else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer))
+            else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer, ask.ArrivedAt))
             {
                 // The client orders the read, which is counted then.
                 return (default, QueryOutcome.Behind);
