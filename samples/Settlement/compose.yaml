@@ -7,7 +7,7 @@ name: settlement
 x-company: &company
   image: settlement
   pull_policy: never
-  stop_grace_period: 15s
+  stop_grace_period: 60s
 
 services:
   alpha:

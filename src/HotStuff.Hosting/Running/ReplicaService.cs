@@ -23,6 +23,9 @@ internal sealed class ReplicaService(
 {
     private const int ExitCodeOfFailure = 1;
 
+    // The web server stops first, and one open request makes it use up the host's whole shutdown timeout.
+    private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(8);
+
     private readonly ILogger _log = loggers.CreateLogger(HostedReplica.LogCategory);
     private PosixSignalRegistration? _hangup;
     private ReplicaIdentity? _identity;
@@ -123,6 +126,7 @@ internal sealed class ReplicaService(
             return;
         try
         {
+            await replica.StopAsync(MinStopTime, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await replica.StopAsync(Timeout.InfiniteTimeSpan, cancellationToken);
         }
         catch (OperationCanceledException)

@@ -12,6 +12,8 @@ x-build: &build
 
 x-replica: &replica
   build: *build
+  # The web server waits up to 30 s for open requests, and only then does the replica stop.
+  stop_grace_period: 60s
   # Restarts the program after a read that hangs (75) or overflows the stack (134). A restart policy would also undo "hotstuff kill".
   entrypoint:
     - /bin/sh

@@ -37,6 +37,18 @@ public sealed class OperatorPortTests : IDisposable
     }
 
     [Fact]
+    public async Task A_replica_finishes_its_stop_although_the_hosts_shutdown_timeout_is_used_up()
+    {
+        using var host = NewHost();
+        await host.StartAsync();
+        var service = host.Services.GetRequiredService<ReplicaService>();
+
+        await service.StopAsync(new CancellationToken(canceled: true));
+
+        Assert.True(service.Replica!.Node.WhenStopped.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_service_does_not_start_without_the_command_port_that_its_settings_name()
     {
         using var other = new TcpListener(IPAddress.Loopback, Port);

@@ -216,7 +216,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                 spec:
                   automountServiceAccountToken: false
                   enableServiceLinks: false
-                  terminationGracePeriodSeconds: 15
+                  terminationGracePeriodSeconds: 60
                   securityContext:
                     runAsNonRoot: true
                     runAsUser: 1654

@@ -92,7 +92,6 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         RestartPreventExitStatus={OwnProcess.KilledCode}
         # SIGHUP can still end a program while it starts, which systemd would take for a clean exit.
         RestartForceExitStatus=SIGHUP
-        TimeoutStopSec=15
         LimitNOFILE=65536
 
         {Sandbox}
