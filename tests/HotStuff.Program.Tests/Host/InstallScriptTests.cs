@@ -6,10 +6,22 @@ namespace HotStuff.Host.Tests;
 public sealed class InstallScriptTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
+    private string _isActive = "true";
 
     private string Home => _directory.File("out/a");
 
     public void Dispose() => _directory.Dispose();
+
+    [PlatformTheory(Needs.Unix)]
+    [InlineData("hotstuff")]
+    [InlineData("hotstuff-signer")]
+    public async Task The_installation_fails_with_the_log_of_a_service_that_exits_after_its_start(string unit)
+    {
+        (await InProcess.RunAsync("provision", "--hosts", "a", "--signers", "--out", _directory.File("out"))).Succeeded();
+        _isActive = $"[ $3 != {unit} ] || [ $seconds != 3 ]";
+
+        Assert.Matches($"journalctl .* -u {unit}\ninstall: {unit} does not start.*\n$", await InstallAsync(restore: "true"));
+    }
 
     [PlatformFact(Needs.Unix)]
     public async Task The_services_start_only_after_the_nodes_user_has_restored_the_data()
@@ -47,7 +59,8 @@ public sealed class InstallScriptTests : IDisposable
         var system = $$"""
             exec 2>&1
             useradd() { :; }; chown() { :; }; findmnt() { :; }; mountpoint() { false; }
-            systemctl() { echo systemctl "$@"; }
+            sleep() { seconds=$((${seconds:-0} + $1)); }; journalctl() { echo journalctl "$@"; }
+            systemctl() { if [ "$1" = is-active ]; then {{_isActive}}; else echo systemctl "$@"; fi; }
             runuser() { echo "$@"; {{restore}}; }
             """;
         using var shell = TestProcess.Start(new ProcessStartInfo("sh", ["-c", $"{system}\n{script}", $"{Home}/install", .. arguments])

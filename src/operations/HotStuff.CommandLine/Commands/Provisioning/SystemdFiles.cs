@@ -11,6 +11,9 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     private const string Program = "/usr/local/bin/hotstuff";
     private const string BackupUnit = "hotstuff-backup";
 
+    // Gives each message one entry, with its priority. With this prefix, the program's own settings take precedence.
+    private const string JournalFormat = "\nEnvironment=DOTNET_Logging__Console__FormatterName=systemd";
+
     private const string BackupTimer =
         """
         [Unit]
@@ -82,10 +85,11 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         StartLimitIntervalSec=0{(volume is null ? "" : $"\nRequiresMountsFor={volume}")}
 
         [Service]
+        Type=exec
         User={UnitOf(role)}
         WorkingDirectory={Home}/{role}
         ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}
-        ExecStart={CommandOf(role)}
+        ExecStart={CommandOf(role)}{(role == ReplicaMachine.Node && machine.Program is not null ? JournalFormat : "")}
         Restart=on-failure
         RestartSec=5
         # A node that an operator has killed with pbm stays down. Crashes and signals still cause a restart.
@@ -101,6 +105,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
+    /// <summary>It has no Restart, because before systemd 257 a manual start would wait for the pending retry.</summary>
     private string BackupService(string volume) =>
         $"""
         [Unit]
@@ -113,8 +118,6 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         User={NodeUser}
         ReadWritePaths={machine.FolderOn(volume)}
         ExecStart=/bin/sh {Home}/{ReplicaMachine.Node}/{BackupJob.Script}
-        Restart=on-failure
-        RestartSec=15min
 
         {Sandbox}
 
@@ -156,8 +159,24 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         {string.Concat(Volumes.Select(MakeFolder))}{Restore()}
         cp {string.Join(' ', Timers.Prepend("./*.service"))} /etc/systemd/system/
         systemctl daemon-reload
-        systemctl enable --now {string.Join(' ', machine.Roles.Select(UnitOf).Concat(Timers))}
+        status=0
+        systemctl enable --now {string.Join(' ', machine.Roles.Select(UnitOf).Concat(Timers))} || status=$?
+        {RequireRunning()}
+        exit $status
 
+        """;
+
+    private string RequireRunning() =>
+        $"""
+        # A program can also fail soon after its start, for example at a file that its user cannot read.
+        for _ in 1 2 3 4 5 6 7 8 9 10; do
+          sleep 1
+          for unit in {string.Join(' ', machine.Roles.Select(UnitOf))}; do
+            systemctl is-active --quiet $unit && continue
+            journalctl --no-pager -n 20 -u $unit >&2 || true
+            echo "install: $unit does not start: fix the cause that its log shows above, and run: sh {Home}/install" >&2; exit 1
+          done
+        done
         """;
 
     /// <summary>Lines that make the restore compare what is left of this node's archive, and its newest backup.</summary>
