@@ -25,6 +25,16 @@ public sealed class ProvisionTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [PlatformFact(Needs.Ecdsa)]
+    public async Task Host_names_that_are_words_of_YAML_stay_text()
+    {
+        (await InProcess.RunAsync("provision", "--kubernetes", "--hosts", "no,on,null,y", "--backups", "/backups", "--out", Out)).Succeeded();
+
+        Assert.All(
+            Directory.GetFiles(Out, "*.yaml", SearchOption.AllDirectories),
+            file => Assert.DoesNotMatch("(?m): (no|on|null|y)$", File.ReadAllText(file)));
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Services_are_put_into_the_one_namespace_of_their_hosts()
     {
         foreach (var hosts in (string[])["a.one.svc,b.two.svc,c,d", "a.one.svc,a,c,d"])

@@ -162,7 +162,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         apiVersion: policy/v1
         kind: PodDisruptionBudget
         metadata:
-          name: {ServiceOf(machines[0])}
+          name: "{ServiceOf(machines[0])}"
         spec:
           minAvailable: {machines.Count - genesis.Committee.MaxFaulty}
           selector:
@@ -180,12 +180,12 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             apiVersion: v1
             kind: Service
             metadata:
-              name: {name}
+              name: "{name}"
             spec:
               clusterIP: None
               publishNotReadyAddresses: true
               selector:
-                hotstuff/replica: {name}
+                hotstuff/replica: "{name}"
               ports:{management}
               - name: consensus
                 port: {ports.Consensus}
@@ -199,12 +199,12 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             apiVersion: apps/v1
             kind: StatefulSet
             metadata:
-              name: {name}
+              name: "{name}"
             spec:
-              serviceName: {name}
+              serviceName: "{name}"
               selector:
                 matchLabels:
-                  hotstuff/replica: {name}
+                  hotstuff/replica: "{name}"
               # Otherwise a new image would restart all replicas at once. Delete one pod after the other, when the one before is ready.
               updateStrategy:
                 type: OnDelete
@@ -212,7 +212,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                 metadata:
                   labels:
                     hotstuff/chain: "{genesis.ChainId}"
-                    hotstuff/replica: {name}
+                    hotstuff/replica: "{name}"
                 spec:
                   automountServiceAccountToken: false
                   enableServiceLinks: false

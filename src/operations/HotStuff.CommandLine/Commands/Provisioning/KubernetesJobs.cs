@@ -27,7 +27,7 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
         apiVersion: apps/v1
         kind: StatefulSet
         metadata:
-          name: {name}
+          name: "{name}"
         spec:
           template:
             spec:
@@ -64,7 +64,7 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
         apiVersion: batch/v1
         kind: CronJob
         metadata:
-          name: {name}
+          name: "{name}"
         spec:
           schedule: "{machine.Validator.Replica.Index * 7 % 60} 0 * * *"
           concurrencyPolicy: Forbid
