@@ -59,7 +59,7 @@ internal static class StoreErrors
     public static StoreException Unopened(string path, RocksDbSharpException e)
     {
         var reason = OneLine(e);
-        if (reason.Contains("/LOCK", StringComparison.Ordinal) || reason.Contains("lock hold", StringComparison.Ordinal))
+        if (IsHeld(path, reason))
         {
             return WrongDirectory(
                 $"The store in {path} is in use by another process or another node: stop that one, or use another data directory.", e);
@@ -89,6 +89,24 @@ internal static class StoreErrors
 
     public static StoreException Unreadable(string path, Exception e) =>
         Damaged($"The store in {path}", OneLine(e), e);
+
+    private static bool IsHeld(string path, string reason) => reason.Contains("lock hold", StringComparison.Ordinal)
+        || reason.Contains("/LOCK: Resource temporarily unavailable", StringComparison.Ordinal)
+        || (OperatingSystem.IsWindows() && IsOpenElsewhere(Path.Combine(path, "LOCK")));
+
+    // Windows translates its messages, and RocksDB drops the code.
+    private static bool IsOpenElsewhere(string file)
+    {
+        try
+        {
+            File.OpenHandle(file).Dispose();
+            return false;
+        }
+        catch (Exception e) when (FileErrors.Is(e))
+        {
+            return e is IOException problem && FileErrors.IsLocked(problem);
+        }
+    }
 
     private static StoreException? Full(string path, Exception e) => FileErrors.IsDiskFull(e)
         ? new($"The disk of {path} is full ({OneLine(e)}): free some space, and try again.", e)

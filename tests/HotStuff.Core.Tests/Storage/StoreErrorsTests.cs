@@ -4,6 +4,13 @@ namespace HotStuff.Storage.Tests;
 
 public sealed class StoreErrorsTests
 {
+    [Theory]
+    [InlineData("While lock file: data/LOCK: Resource temporarily unavailable", "in use by another process")]
+    [InlineData("While lock file: data/LOCK: No locks available", "No locks available")]
+    [InlineData("while open a file for lock: data/LOCK: Permission denied", "Permission denied")]
+    public void Only_a_held_lock_is_blamed_on_another_process(string error, string expected) =>
+        Assert.Contains(expected, StoreErrors.Unopened("data", new RocksDbSharpException(error)).Message, StringComparison.Ordinal);
+
     [Fact]
     public void A_store_whose_lock_file_is_not_shared_as_on_Windows_is_in_use()
     {

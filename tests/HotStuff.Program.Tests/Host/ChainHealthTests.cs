@@ -29,7 +29,7 @@ public sealed class ChainHealthTests
         var health = Of(Good, Good, Good, null);
 
         Assert.Equal(["Degraded: 3 of 4 replicas are ready, and a commit needs 3.", "  r3 (gamma): no answer"], health.Lines());
-        Assert.Equal("1 of 4 replicas do not answer within 5 s", health.Failure());
+        Assert.Equal("1 of 4 replicas do not answer", health.Failure());
         Assert.Equal(["Healthy: 4 of 4 replicas are ready, and a commit needs 3."], Of(Good, Good, Good, Good).Lines());
     }
 

@@ -111,7 +111,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
         var unanswered = _faults.Count(fault => fault.Condition == NoAnswer);
         return Verdict == ChainVerdict.Halted ? $"the chain is halted: see {Advice()}"
-            : unanswered > 0 ? $"{unanswered} of {_committee.Size} replicas do not answer {CurrentReplicas.InTime}"
+            : unanswered > 0 ? $"{unanswered} of {_committee.Size} replicas do not answer"
             : Verdict == ChainVerdict.Unknown ? $"the chain makes no progress: if that lasts, see {Advice()}"
             : null;
     }

@@ -171,11 +171,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         var known = _status is null ? options : options with { Genesis = options.Genesis.Trusting(Epochs.Since(Epoch.Genesis)) };
         var status = await HotStuffClient.AskStatusAsync(known, includeDigest: false, AnswerBound, cancellation: cancellation);
         if (!IsSourceAlone && status.Replicas.All(replica => replica is null))
-        {
-            throw new BackupSourceException(
-                $"no replica answers within {AnswerBound.TotalSeconds:0} s; if an observer is left, use --from and --force", isFinal: true);
-        }
-
+            throw new BackupSourceException("no replica answers; if an observer is left, use --from and --force", isFinal: true);
         if (!IsSourceAlone && status.WhyOutdated is { } outdated)
             throw new BackupSourceException(outdated);
         if (!AcceptsStale && status.WhyUnconfirmed is { } doubt)

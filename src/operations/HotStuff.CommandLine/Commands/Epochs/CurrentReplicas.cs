@@ -17,9 +17,7 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     /// <summary>Whether the observers are asked too, which only commands that display them need.</summary>
     public bool AsksObservers { get; init; }
 
-    public static string InTime => $"within {AnswerBound.TotalSeconds:0} s";
-
-    public static ProblemException NoAnswer() => new($"no replica answers {InTime}");
+    public static ProblemException NoAnswer() => new("no replica answers");
 
     public static Option<string?> EpochOption() => NewOption.OptionalText(
         "--epoch", "A later epoch's file, needed when none of the replicas in the genesis file remain", "FILE").In(OptionGroup.Connection);
