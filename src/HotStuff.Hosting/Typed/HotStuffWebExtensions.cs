@@ -64,7 +64,8 @@ public static class HotStuffWebExtensions
             }
             catch (Exception exception) when (!context.Response.HasStarted && UnreadableBody.ProblemOf(exception) is { } problem)
             {
-                context.RequestServices.GetService<ILoggerFactory>()?.CreateLogger(HostedReplica.LogCategory).BodyUnreadable(exception);
+                context.RequestServices.GetService<ILoggerFactory>()?.CreateLogger(HostedReplica.LogCategory)
+                    .BodyUnreadable(LoggedException.Of(exception));
                 await problem.ExecuteAsync(context);
             }
         });

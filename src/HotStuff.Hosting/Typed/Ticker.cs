@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.ExceptionServices;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Typed;
@@ -43,7 +41,6 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
 internal sealed class TypedFailures(ILogger log)
 {
     private const int MaxPerMinute = 10;
-    private const int MaxFrames = 200;
 
     private long _since = TimeProvider.System.GetTimestamp();
     private int _logged;
@@ -53,15 +50,6 @@ internal sealed class TypedFailures(ILogger log)
         if (TimeProvider.System.GetElapsedTime(_since).TotalMinutes >= 1)
             (_since, _logged) = (TimeProvider.System.GetTimestamp(), 0);
         if (_logged++ < MaxPerMinute)
-            log.RequestFailed(Shortened(exception), request, MaxPerMinute);
-    }
-
-    // The trace of an endless recursion has megabytes, and formatting it would block the executor for seconds.
-    private static Exception Shortened(Exception exception)
-    {
-        if (new StackTrace(exception) is not { FrameCount: > MaxFrames } trace)
-            return exception;
-        var summary = new InvalidOperationException($"{exception.GetType().Name} at a depth of {trace.FrameCount}: {exception.Message}");
-        return ExceptionDispatchInfo.SetRemoteStackTrace(summary, new StackTrace(trace.GetFrames().Take(MaxFrames)).ToString());
+            log.RequestFailed(LoggedException.Of(exception), PlainText.Of(request), MaxPerMinute);
     }
 }

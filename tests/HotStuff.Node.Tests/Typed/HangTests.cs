@@ -140,6 +140,17 @@ public sealed class HangTests
     }
 
     [Fact]
+    public void A_callers_text_in_an_exception_or_its_cause_stays_on_its_line_in_the_log()
+    {
+        var (log, harmless) = (new ExceptionLog(), new FormatException("12"));
+
+        new TypedFailures(log).Add("Ask", new ArgumentException("amount", new FormatException("12\e[31m\nforged\u202Eline")));
+
+        Assert.Contains("FormatException: 12 [31m forged line", log.Last, StringComparison.Ordinal);
+        Assert.Same(harmless, LoggedException.Of(harmless));
+    }
+
+    [Fact]
     public void The_log_has_only_the_innermost_calls_of_a_deep_recursion()
     {
         var log = new ExceptionLog();

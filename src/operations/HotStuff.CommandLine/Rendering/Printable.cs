@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using HotStuff.Cluster;
 
 namespace HotStuff.CommandLine;
 
@@ -15,7 +16,7 @@ internal static class Printable
             var isText = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == System.Buffers.OperationStatus.Done;
             if (!isText)
                 AppendBytes(text, bytes[..length]);
-            else if (IsShown(rune) || (keepsLines && rune.Value is '\n' or '\t'))
+            else if (!PlainText.IsControl(rune.Value) || (keepsLines && rune.Value is '\n' or '\t'))
                 text.Append(rune);
             else
                 text.Append(Escape(rune));
@@ -26,10 +27,6 @@ internal static class Printable
     }
 
     public static string Of(string line) => Of(Encoding.UTF8.GetBytes(line));
-
-    // Bidirectional controls could disguise a line.
-    private static bool IsShown(Rune rune) =>
-        !Rune.IsControl(rune) && rune.Value is not ((>= 0x202A and <= 0x202E) or (>= 0x2066 and <= 0x2069) or 0x2028 or 0x2029);
 
     private static string Escape(Rune rune) => rune.Value switch
     {
