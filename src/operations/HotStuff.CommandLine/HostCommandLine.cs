@@ -172,12 +172,13 @@ internal sealed class ArgumentFiles
         var isNew = !_files.TryGetValue(word, out var content);
         try
         {
-            _files[word] = content ??= File.ReadAllBytes(word);
+            _files[word] = content ??= BoundedFile.Read(word);
             replacement = [.. Words(TextEncoding.Read(content))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            error = $"'@{word}' takes arguments from the file {word}, which cannot be read; for the text itself write '@@{word}'";
+            error = $"'@{word}' takes arguments from the file {word}, which cannot be read: {FileErrors.CauseOf(word, e)}; "
+                + $"for the text itself write '@@{word}'";
             return false;
         }
         catch (FormatException e)

@@ -56,7 +56,7 @@ public sealed class ArgumentFileTests : IDisposable
 
     [Fact]
     public async Task An_unreadable_argument_file_is_reported_with_how_to_escape_the_at_sign() => Assert.Equal(
-        "hotstuff: '@alice' takes arguments from the file alice, which cannot be read; for the text itself write '@@alice'",
+        "hotstuff: '@alice' takes arguments from the file alice, which cannot be read: there is no such file; for the text itself write '@@alice'",
         (await Tool.RunAsync("kv", "put", "@alice", "owner")).FailedWith(2));
 
     [Theory]

@@ -22,9 +22,9 @@ internal static class HoconFile
     /// <exception cref="SettingsException">A file cannot be read or is not HOCON.</exception>
     public static Config Read(string path, Config defaults, Func<string, string?> variable, ISet<string>? substituted = null)
     {
-        var skipped = new HoconFields();
-        var fields = Spelled(Read(path, depth: 0, place: "", skipped), NodeConfiguration.Reference.Root.GetObject());
-        fields.Add(skipped);
+        var reading = new Reading();
+        var fields = Spelled(Read(path, depth: 0, place: "", reading), NodeConfiguration.Reference.Root.GetObject());
+        fields.Add(reading.Skipped);
         try
         {
             return new HoconSubstitution(fields, defaults, variable) { Substituted = substituted }.Make();
@@ -43,12 +43,12 @@ internal static class HoconFile
         return new HoconSubstitution(fields, Config.Empty, _ => null).Make();
     }
 
-    private static HoconFields Read(string path, int depth, string place, HoconFields skipped)
+    private static HoconFields Read(string path, int depth, string place, Reading reading)
     {
         string text;
         try
         {
-            text = TextEncoding.Read(File.ReadAllBytes(path));
+            text = TextEncoding.Read(reading.Read(path));
             // Some editors end lines with a carriage return alone. A comment would then extend to the end of the file.
             text = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         }
@@ -59,7 +59,7 @@ internal static class HoconFile
 
         try
         {
-            return new HoconReader(text, inclusion => Include(inclusion, path, depth, skipped), place).Read();
+            return new HoconReader(text, inclusion => Include(inclusion, path, depth, reading), place).Read();
         }
         catch (HoconException problem)
         {
@@ -67,7 +67,7 @@ internal static class HoconFile
         }
     }
 
-    private static HoconFields Include(HoconInclusion inclusion, string by, int depth, HoconFields skipped)
+    private static HoconFields Include(HoconInclusion inclusion, string by, int depth, Reading reading)
     {
         if (depth >= MaxInclusions)
             throw new HoconException($"it includes {inclusion.File}, which nests includes more than {MaxInclusions} deep");
@@ -76,13 +76,14 @@ internal static class HoconFile
         if (found.Length > 1)
             Skip(inclusion.File + Extensions[1]);
         if (found.Length > 0 || inclusion.IsRequired)
-            return Read(found.FirstOrDefault(file), depth + 1, inclusion.Place, skipped);
+            return Read(found.FirstOrDefault(file), depth + 1, inclusion.Place, reading);
         if (inclusion.File.AsSpan().ContainsAny("*?$") || Directory.Exists(file))
             Skip(inclusion.File);
         return new HoconFields();
 
         void Skip(string name) =>
-            skipped.Add([Warnings, IgnoredSettings.Line($"include \"{name}\"", "include each file by its name")], new HoconFields());
+            reading.Skipped.Add(
+                [Warnings, IgnoredSettings.Line($"include \"{name}\"", "include each file by its name")], new HoconFields());
     }
 
     // File.Exists is also false in a directory that cannot be entered, although a file there may hold security settings.
@@ -115,6 +116,22 @@ internal static class HoconFile
 
     private static SettingsException NotHocon(string path, HoconException problem) =>
         new($"{path} is not HOCON: {problem.Message}", problem);
+
+    /// <summary>What a file and its includes share. Each level of includes could otherwise multiply the size.</summary>
+    private sealed class Reading
+    {
+        private int _bytes;
+
+        public HoconFields Skipped { get; } = new();
+
+        public byte[] Read(string path)
+        {
+            var content = BoundedFile.Read(path);
+            return (_bytes += content.Length) <= BoundedFile.MaxBytes
+                ? content
+                : throw new IOException($"the settings and their includes are longer than the limit of {BoundedFile.MaxBytes} bytes");
+        }
+    }
 }
 
 /// <summary>A HOCON error. Its message is always one line and names the line number.</summary>

@@ -71,6 +71,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
     {
         var line = _line;
         string[] path = [.. ReadPath()];
+        RequireShort(_path.Count + path.Length);
         SkipSpace();
         var appends = Current == '+' && text.AsSpan(_at).StartsWith("+=");
         if (appends)
@@ -189,6 +190,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         path = path.TrimStart('?').Trim();
         if (path.Trim('"').IsEmpty)
             throw new HoconException($"the '${{' in line {_line} has no name");
+        RequireShort(path.Count('.') + 1);
         _at += end + 1;
         return new HoconReference(path.ToString(), isOptional, _line, place);
     }
@@ -240,6 +242,9 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         var end = text.IndexOf(Three, start, StringComparison.Ordinal);
         if (end < 0)
             throw new HoconException($"the three quotes in line {_line} are never closed");
+        // Only the last three quotes of a run end the text.
+        while (text.AsSpan(end + 1).StartsWith(Three))
+            end++;
         _line += text.AsSpan(start..end).Count('\n');
         _at = end + Three.Length;
         return text[start..end];
@@ -286,6 +291,12 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         if (!file.Success)
             throw new HoconException($"the include in line {_line} names no file; allowed: include \"FILE\"");
         return include(new HoconInclusion(file.Value, inclusion.Groups["required"].Success, string.Join('.', _path)));
+    }
+
+    private void RequireShort(int keys)
+    {
+        if (keys > HoconSubstitution.MaxDepth)
+            throw new HoconException($"the path in line {_line} has more than {HoconSubstitution.MaxDepth} keys");
     }
 
     private T Nested<T>(Func<T> read)

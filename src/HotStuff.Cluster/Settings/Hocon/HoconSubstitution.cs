@@ -11,15 +11,19 @@ namespace HotStuff.Cluster;
 /// </remarks>
 internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<string, string?> variable)
 {
-    private const int MaxDepth = 200;
+    public const int MaxDepth = 200;
 
     // Values and characters. Each line of a text can double its size.
     private const int MaxSize = 4_000_000;
+
+    // Each substitution searches all assignments along its path.
+    private const int MaxSteps = 10_000_000;
 
     private readonly Dictionary<HoconNode, (HoconNode Root, string[] Path)> _places = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<HoconNode, List<HoconNode>> _evaluated = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<HoconNode> _evaluating = new(ReferenceEqualityComparer.Instance);
     private long _size;
+    private long _steps;
 
     /// <summary>Receives the keys that substitutions look up.</summary>
     public ISet<string>? Substituted { get; init; }
@@ -67,11 +71,12 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
                 return Of(list);
             case [HoconFields, ..]:
                 var fields = new HoconObject();
-                foreach (var key in layers.Cast<HoconFields>().Reverse().SelectMany(layer => layer.Fields.Keys).Distinct())
+                foreach (var same in layers.Cast<HoconFields>().Reverse().SelectMany(layer => layer.Fields).GroupBy(one => one.Key))
                 {
+                    var key = same.Key;
                     if (depth > MaxDepth)
                         throw new HoconException($"the object with the key {key} contains itself, or is nested more than {MaxDepth} deep");
-                    if (Build(Merge(Assignments(layers, key)), depth + 1) is { } value)
+                    if (Build(Merge(same.SelectMany(one => one.Value)), depth + 1) is { } value)
                         fields.Items[key] = value;
                 }
 
@@ -89,7 +94,8 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
     private List<HoconNode> Merge(IEnumerable<HoconNode> assignments)
     {
         var layers = new List<HoconNode>();
-        foreach (var layer in assignments.Reverse().SelectMany(Evaluate).Distinct<HoconNode>(ReferenceEqualityComparer.Instance))
+        var latestFirst = assignments.Select(Visit).Reverse().SelectMany(Evaluate).Select(Visit);
+        foreach (var layer in latestFirst.Distinct<HoconNode>(ReferenceEqualityComparer.Instance))
         {
             if (layer is not HoconFields)
                 return layers.Count == 0 ? [layer] : layers;
@@ -168,7 +174,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
     private List<HoconNode> Join(HoconParts parts)
     {
         var solid = parts.Parts.Where(part => part is not HoconText { IsBlank: true }).ToList();
-        var values = solid.SelectMany(Evaluate).ToList();
+        var values = solid.SelectMany(Evaluate).Select(Visit).ToList();
         if (values.TrueForAll(value => value is HoconFields))
             return Merge(solid);
         Spend(values.Sum(value => (long?)(value as HoconItems)?.Items.Count ?? (value as HoconText)?.Text.Length ?? 0));
@@ -189,6 +195,9 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
             fields.Add([key], NodeOf(inner));
         return fields;
     }
+
+    private HoconNode Visit(HoconNode node) =>
+        ++_steps <= MaxSteps ? node : throw new HoconException("it has too many substitutions or += for its size");
 
     private void Spend(long size)
     {

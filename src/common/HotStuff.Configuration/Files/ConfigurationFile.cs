@@ -11,20 +11,12 @@ internal static class ConfigurationFile
         if (secret && !OperatingSystem.IsWindows())
             RefuseOthers(path, File.GetUnixFileMode(file.SafeFileHandle));
 
-        using var content = new MemoryStream();
-        var chunk = new byte[16 * 1024];
-        int read;
-        while ((read = file.Read(chunk)) > 0)
-        {
-            content.Write(chunk, 0, read);
-            if (content.Length > maxBytes)
-                throw new ConfigurationProblemException($"{path}: the file is longer than the limit of {maxBytes} bytes");
-        }
-
+        var content = BoundedFile.TryRead(file, maxBytes)
+            ?? throw new ConfigurationProblemException($"{path}: {BoundedFile.TooLong(maxBytes)}");
         if (content.Length == 0 && IsPipe(path))
             throw new ConfigurationProblemException($"{path}: the pipe is empty; a pipe can be read only once");
 
-        return TextEncoding.ToUtf8(content.ToArray());
+        return TextEncoding.ToUtf8(content);
     });
 
     /// <summary>Detects pipes and devices, such as <c>&lt;(COMMAND)</c>, which cannot have sibling files.</summary>

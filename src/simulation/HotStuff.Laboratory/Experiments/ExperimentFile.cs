@@ -21,7 +21,7 @@ internal static class ExperimentFile
     {
         try
         {
-            return Parse(File.ReadAllText(path), path);
+            return Parse(BoundedFile.ReadText(path), path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

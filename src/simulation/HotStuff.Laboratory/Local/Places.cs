@@ -18,7 +18,7 @@ internal static class Places
     {
         if (!File.Exists(path))
             throw ProblemException.Usage($"--places is '{path}', which does not exist; allowed: a file with a line for each place");
-        var lines = File.ReadLines(path)
+        var lines = LinesOf(path)
             .Select((text, index) => new Line($"{path}, line {index + 1}", WithoutComment(text)))
             .Where(line => line.Text.Trim(' ', '\t', ',', ';').Length > 0)
             .ToList();
@@ -35,6 +35,18 @@ internal static class Places
         catch (ProblemException) when (TryReadWords(lines) is { } table)
         {
             return table;
+        }
+    }
+
+    private static string[] LinesOf(string path)
+    {
+        try
+        {
+            return BoundedFile.ReadText(path).Split(["\r\n", "\r", "\n"], StringSplitOptions.None);
+        }
+        catch (Exception e) when (FileErrors.Is(e))
+        {
+            throw ProblemException.Usage($"{path} cannot be read: {FileErrors.CauseOf(path, e)}");
         }
     }
 

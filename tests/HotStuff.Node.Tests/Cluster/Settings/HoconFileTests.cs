@@ -15,6 +15,29 @@ public sealed class HoconFileTests : IDisposable
 
     public void Dispose() => _files.Delete(recursive: true);
 
+    [Fact]
+    public void Many_keys_of_one_section_are_read_within_the_limit_on_steps() => Assert.Equal(
+        19_999, Settings(string.Concat(Enumerable.Range(0, 20_000).Select(i => $"site.k{i} = {i}\n"))).Source.GetInt("site.k19999"));
+
+    [Theory]
+    [InlineData("", "########", 600_000, "", "longer than the limit")]
+    [InlineData("", "include \"large.conf\"\n", 50, "", "their includes are longer")]
+    [InlineData("", "a.", 200_000, "b = 1", "more than 200 keys")]
+    [InlineData("a = ${", "a.", 200_000, "b}", "more than 200 keys")]
+    [InlineData("", "a += 1\n", 20_000, "", "substitutions")]
+    [Trait("Run", "long")]
+    public void A_file_that_is_too_large_or_too_deep_is_rejected(string start, string repeated, int times, string end, string problem)
+    {
+        Write("large.conf", new string('#', 100_000));
+        var file = Write("node.conf", start + string.Concat(Enumerable.Repeat(repeated, times)) + end);
+
+        Assert.Contains(problem, RefusalOf(file), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Text_in_three_quotes_may_begin_and_end_with_a_quote() =>
+        Assert.Equal("\"hello\"", Settings("a = \"\"\"\"hello\"\"\"\"").Source.GetString("a"));
+
     [Theory]
     [InlineData("data-directory = ${?DATA_DIR}", "/srv/data")]
     [InlineData("data-directory = ${DATA_DIR}", "/srv/data")]
