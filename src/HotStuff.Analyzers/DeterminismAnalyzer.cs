@@ -230,7 +230,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         private bool IsMachine(INamedTypeSymbol type) => type.AllInterfaces.Contains(machine, SymbolEqualityComparer.Default);
 
         /// <summary>
-        /// Programs of released versions must still build with warnings as errors. Data formats 1 and 2 had no analyzer and no typed state
+        /// Programs of released versions must still build with warnings as errors. Version 0.1.x had no analyzer and no typed state
         /// machines, and format 3 had only <see cref="Rules"/>. The package exempts the later rules, but a project reference does not.
         /// </summary>
         private DiagnosticSeverity SeverityOf(DiagnosticDescriptor rule, INamedTypeSymbol type)

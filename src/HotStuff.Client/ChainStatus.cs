@@ -19,7 +19,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// </summary>
     public IReadOnlyList<Follower> Followers { get; init; } = [];
 
-    /// <summary>Replicas that run data format 1, which lacks epochs. No epoch may be proposed while one is connected.</summary>
+    /// <summary>Replicas that run version 0.1.0, which lacks epochs. No epoch may be proposed while one is connected.</summary>
     public IReadOnlyList<ReplicaId> WithoutEpochs { get; init; } = [];
 
     /// <summary>Why no epoch may be proposed yet, in one line; null when one may.</summary>

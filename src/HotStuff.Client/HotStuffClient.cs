@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-// The parameter names of data formats 1 and 2 must stay, because callers use named arguments.
+// The parameter names of version 0.1.x must stay, because callers use named arguments.
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>

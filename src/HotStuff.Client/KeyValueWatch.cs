@@ -6,7 +6,7 @@ namespace HotStuff.Client;
 /// <summary>Reads the change feed of a <see cref="KeyValueStore"/> for the keys with a prefix. f+1 replicas agree on each change.</summary>
 internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, WatchPosition after)
 {
-    // Retry limit. Restarted replicas, and those of data format 1 or 2, may respond first although f+1 others have the changes.
+    // Retry limit. Restarted replicas, and those of version 0.1.x, may respond first although f+1 others have the changes.
     private const int MaxRefusals = 20;
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
@@ -60,7 +60,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
                 return isGone ? null : throw new HotStuffClientException(
                     ClientFailure.WrongVersion,
                     "the replicas have no change feed: they do not run the key-value store, "
-                    + "or run a version older than format 3 (see docs/reference/compatibility.md)");
+                    + "or run a version older than 0.2.0 (see docs/reference/compatibility.md)");
             }
 
             _hasMore = true;
@@ -78,7 +78,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         var answer = await _poller.NextAsync(Query, _hasMore, cancellation);
         if (isAhead && _poller.IsPushed)
             answer = await _poller.NextAsync(Query, hasMore: true, cancellation);
-        // Replicas of data format 3 cannot check the history.
+        // Replicas of version 0.2.0 cannot check the history.
         return answer.Span is [KeyValueChanges.CheckedPage or KeyValueChanges.OtherHistory or KeyValueChanges.Gone, ..]
             ? answer
             : await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), hasMore: true, cancellation);

@@ -66,8 +66,8 @@ public sealed record ProtocolLimits
     public bool PagedCheckpoints { get; init; }
 
     /// <summary>
-    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on chains created with data format 1 (commit
-    /// 3908e13), replicas can impersonate them.
+    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on chains created with version 0.1.0,
+    /// replicas can impersonate them.
     /// </summary>
     public bool SignedCommands { get; init; }
 
@@ -79,7 +79,7 @@ public sealed record ProtocolLimits
 
     /// <summary>
     /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
-    /// sign. Requires <see cref="SignedCommands"/>. False on chains created with data format 1 or 2 (commits 3908e13 and beb443a).
+    /// sign. Requires <see cref="SignedCommands"/>. False on chains created with version 0.1.x.
     /// </summary>
     public bool BatchDigests { get; init; }
 

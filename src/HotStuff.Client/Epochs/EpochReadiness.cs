@@ -88,7 +88,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
             return "epochs";
         if (LacksRules(report))
             return $"version {next.StateMachineVersion} of the rules";
-        // Binaries of data formats 1 and 2 both report version 0.1.0.
+        // Binaries of 0.1.0 and 0.1.1 both report version 0.1.0.
         var isBeforeFormat3 = report?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true;
         if (isBeforeFormat3 && next.Limits.PagedCheckpoints && !Current.Limits.PagedCheckpoints)
             return "incremental snapshots";

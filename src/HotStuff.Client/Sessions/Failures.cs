@@ -78,7 +78,7 @@ internal static class Failures
             KeyProofs.Types.Lack.Entries =>
                 "the replicas' state machine does not support proofs of values: it must implement IProvableState",
             _ =>
-                "the value is too long to be sent, or the replicas run format 1, which has no proofs of values "
+                "the value is too long to be sent, or the replicas run version 0.1.0, which has no proofs of values "
                 + "(see docs/reference/compatibility.md)",
         });
 

@@ -38,7 +38,7 @@ public sealed record Salvage(View View, QuorumCertificate From)
         new(Math.Max(FirstView.Number, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>
-    /// Whether a block is the first after a salvage. Data format 2 (commit beb443a) derived that block from the decision, so its proposer
+    /// Whether a block is the first after a salvage. Version 0.1.1 derived that block from the decision, so its proposer
     /// may be nominal.
     /// </summary>
     public static bool Proposes(Block block) => block.View >= FirstView && block.Justify.View < FirstView;

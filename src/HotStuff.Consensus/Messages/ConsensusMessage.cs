@@ -12,7 +12,7 @@ public abstract record ConsensusMessage
     /// <summary>The message's epoch.</summary>
     public virtual Epoch Epoch => Epoch.Genesis;
 
-    // Not abstract, because programs compiled against data format 1 (commit 3908e13) or later may derive from this type.
+    // Not abstract, because programs compiled against version 0.1.0 or later may derive from this type.
     internal virtual MessageType Type => throw new ArgumentException($"not a message of the protocol: {GetType().Name}");
 }
 

@@ -43,7 +43,7 @@ public sealed record Recollection(
     public override Epoch Epoch => HighQc.Statement.Epoch;
 
     /// <summary>
-    /// Whether the sender is neither recovering nor below its floor. Always false from replicas of data format 1 (commit 3908e13).
+    /// Whether the sender is neither recovering nor below its floor. Always false from replicas of version 0.1.0.
     /// </summary>
     public bool KnowsItsVotes { get; init; }
 

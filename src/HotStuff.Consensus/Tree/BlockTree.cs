@@ -84,7 +84,7 @@ public sealed class BlockTree
 
     /// <summary>
     /// Whether the block or an ancestor closes the epoch. If a block with commands is certified above the closing block, the epoch counts
-    /// as open again: its voters run data format 1 (commit 3908e13), which ignores epoch changes.
+    /// as open again: its voters run version 0.1.0, which ignores epoch changes.
     /// </summary>
     public bool IsClosed(Block block) => _nodes[block.Id].IsClosed;
 

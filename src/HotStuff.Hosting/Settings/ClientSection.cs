@@ -50,7 +50,7 @@ internal static class ClientSection
         return duration.Split(':') is [var hours, _] && !hours.Contains('.', StringComparison.Ordinal) ? "hours" : null;
     }
 
-    /// <summary>.NET reads a whole number as days. That meaning is kept for compatibility with hosts of data format 2.</summary>
+    /// <summary>.NET reads a whole number as days. That meaning is kept for compatibility with hosts of version 0.1.1.</summary>
     private static bool IsDays(string duration) =>
         !duration.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(duration, CultureInfo.InvariantCulture, out _);
 

@@ -79,7 +79,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
     }
 
     /// <summary>
-    /// Reads and writes a page that the shared feed does not have. Replicas of data format 3 cannot tell the feed where it starts, so until
+    /// Reads and writes a page that the shared feed does not have. Replicas of version 0.2.0 cannot tell the feed where it starts, so until
     /// their next change each stream waits for it alone.
     /// </summary>
     private async Task<EventPage> CatchUpAsync(ChangeReader own, bool mayWait)

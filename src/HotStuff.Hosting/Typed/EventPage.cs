@@ -65,7 +65,7 @@ internal sealed class EventPage
 
     public ReadOnlyMemory<byte> TextAfter(long number) => number == After ? _text : _text.AsMemory(_ends[number - After - 1]);
 
-    // With typed format 1, a browser may reconnect to a host of data format 3, whose status 400 would close the stream permanently.
+    // With typed format 1, a browser may reconnect to a host of version 0.2.0, whose status 400 would close the stream permanently.
     private static bool MayHavePositions(IHotStuffClient client) => ClientCapabilities.Of(client).Limits() is not { TypedFormat: 1 };
 
     private static void WriteData(Change change, bool hasPosition, IBufferWriter<byte> text)

@@ -130,7 +130,7 @@ public sealed partial class ReplicatedState
             _closing = block;
         if (block.IsEmpty || _closing == block)
             return [];
-        // Only replicas of data format 1 (commit 3908e13) order commands above a closing block in the same epoch, and they executed the
+        // Only replicas of version 0.1.0 order commands above a closing block in the same epoch, and they executed the
         // closing block as an ordinary block.
         if (_closing is { } taken)
         {

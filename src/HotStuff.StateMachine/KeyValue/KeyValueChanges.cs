@@ -29,7 +29,7 @@ internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, Change
 /// operation, last known height (8) and position (4), highest height (8), prefix.
 /// </summary>
 /// <remarks>
-/// With Last, the highest height is complemented, and Last (16) follows the prefix. Replicas of data format 3 take that for a query within
+/// With Last, the highest height is complemented, and Last (16) follows the prefix. Replicas of version 0.2.0 take that for a query within
 /// the same scope, and respond with an empty page.
 /// </remarks>
 internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo, ChangedBlock? Last = null)
@@ -71,8 +71,8 @@ internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo,
 }
 
 /// <summary>
-/// The change feed of a key-value store, which holds its latest changes. They are not part of the replicated state, so replicas of data
-/// formats 1 and 2 (commits 3908e13 and beb443a), which have no change feed, have the same state. All replicas that still have the
+/// The change feed of a key-value store, which holds its latest changes. They are not part of the replicated state, so replicas of
+/// version 0.1.x, which have no change feed, have the same state. All replicas that still have the
 /// requested changes return the same bytes.
 /// </summary>
 /// <remarks>A change is encoded as height (8), position (4), key length (4), value length (4; -1 for a deletion), key, value.</remarks>

@@ -15,7 +15,7 @@ internal enum KeyValueOperation : byte
     Scan = 6,
 
     /// <summary>
-    /// Valid only as a query. As a command it is malformed, as it is in data formats 1 and 2 (commits 3908e13 and beb443a).
+    /// Valid only as a query. As a command it is malformed, as it is in version 0.1.x.
     /// </summary>
     Changes = 7,
 }

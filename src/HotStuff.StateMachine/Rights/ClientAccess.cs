@@ -6,8 +6,8 @@ namespace HotStuff.StateMachine;
 
 /// <summary>Access control on chains with authorities. It depends only on the chain, so all replicas reach the same decisions.</summary>
 /// <remarks>
-/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from those of data formats 2
-/// and 3 (commits beb443a and c5f6b398).
+/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from those of versions
+/// 0.1.1 and 0.2.0.
 /// </remarks>
 internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 {

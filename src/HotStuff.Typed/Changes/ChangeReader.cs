@@ -119,7 +119,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
     /// <summary>Repeats a request whose response is not final.</summary>
     private async Task<ReadOnlyMemory<byte>> SettleAsync(ReadOnlyMemory<byte> answer, PageRequest request, CancellationToken cancellation)
     {
-        // Replicas of data format 3 cannot check a position.
+        // Replicas of version 0.2.0 cannot check a position.
         if (answer.Span is [(byte)AnswerKind.NotUnderstood])
             return (await client.QueryAsync((request with { History = null }).Write(), new Height(request.UpTo), cancellation)).Result;
         if (answer.Span is not [(byte)AnswerKind.NoSuchChange])

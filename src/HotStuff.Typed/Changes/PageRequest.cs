@@ -10,7 +10,7 @@ namespace HotStuff.Typed;
 /// <param name="From">The lowest height.</param>
 /// <param name="UpTo">The highest height.</param>
 /// <param name="History">
-/// The <see cref="ChangePosition.History"/> of that change. Null for replicas of data format 3, which cannot check a position.
+/// The <see cref="ChangePosition.History"/> of that change. Null for replicas of version 0.2.0, which cannot check a position.
 /// </param>
 internal readonly record struct PageRequest(long After, long From, long UpTo, long? History = null)
 {

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// Types that this assembly defined in data format 1 (commit 3908e13). Code compiled against that version looks for them here.
+// Types that this assembly defined in version 0.1.0. Code compiled against that version looks for them here.
 [assembly: TypeForwardedTo(typeof(HotStuff.Bls12381.BlsPublicKey))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Bls12381.BlsSecretKey))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Bls12381.BlsSignature))]

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 // The analyzer misses the nullable annotations of compiler-generated record members.
 #pragma warning disable RS0041
 
-// Types that this assembly defined in data format 1 (commit 3908e13). Code compiled against that version looks for them here.
+// Types that this assembly defined in version 0.1.0. Code compiled against that version looks for them here.
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsMultiScheme))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsMultiSuite))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsQuorumScheme))]
@@ -48,5 +48,5 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.TokenFile))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.Validator))]
 
-// A type that this assembly defined in commit c5f6b398.
+// A type that this assembly defined in version 0.2.0.
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.TlsMode))]

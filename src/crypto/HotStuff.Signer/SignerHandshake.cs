@@ -109,8 +109,8 @@ internal static class SignerToken
     public static string New() => RandomNumberGenerator.GetHexString(2 * Bytes, lowercase: true);
 
     /// <summary>
-    /// Finds or creates the token file. Returns null if the file is unwritable, because command lines written for data format 2 (commit
-    /// beb443a) pass no token and must still work.
+    /// Finds or creates the token file. Returns null if the file is unwritable, because command lines written for version 0.1.1
+    /// pass no token and must still work.
     /// </summary>
     public static string? MakeFile(string keyFile, SignerAddress.Remote address, Action<string> log)
     {

@@ -34,7 +34,7 @@ internal sealed class ReplicaSecurity(
 {
     private readonly ConcurrentDictionary<Address, long> _plain = new();
 
-    /// <summary>Whether the chain may include binaries of data format 1, which lack TLS.</summary>
+    /// <summary>Whether the chain may include binaries of version 0.1.0, which lack TLS.</summary>
     public bool MayKnowNoTls { get; init; }
 
     /// <summary>Whether other machines need a replica's key or the secret.</summary>

@@ -95,7 +95,7 @@ public static class Manifests
 }
 
 /// <summary>
-/// Features that a replica announces in its handshake proof. Binaries of data formats 1 and 2 skip the field, and close a connection on
+/// Features that a replica announces in its handshake proof. Binaries of version 0.1.x skip the field, and close a connection on
 /// which they receive unknown manifests.
 /// </summary>
 [Flags]

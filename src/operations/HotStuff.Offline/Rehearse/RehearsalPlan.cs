@@ -12,7 +12,7 @@ namespace HotStuff.Offline;
 internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, string TranscriptFile)
 {
     /// <summary>
-    /// The environment variable that names the plan's file. It maps to a setting, so binaries of data formats 1 and 2, which do not know
+    /// The environment variable that names the plan's file. It maps to a setting, so binaries of version 0.1.x, which do not know
     /// that setting, fail at start-up instead of running a replica.
     /// </summary>
     public const string Variable = "HOTSTUFF__REHEARSAL_FILE";

@@ -10,7 +10,7 @@ internal static class PidFile
     // Start times are computed from the boot time and can differ a little from reading to reading.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
-    /// <summary>Writes exactly two fields, because binaries of data format 1 (commit 3908e13) accept no more.</summary>
+    /// <summary>Writes exactly two fields, because binaries of version 0.1.0 accept no more.</summary>
     public static void Write(string path, Process process) => File.WriteAllText(
         path, string.Create(CultureInfo.InvariantCulture, $"{process.Id} {process.StartTime.ToUniversalTime():O}\n"));
 
@@ -21,7 +21,7 @@ internal static class PidFile
             return null;
 
         var fields = File.ReadAllText(path).Split(' ', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        // Binaries of data format 2 (commit beb443a) write a third field.
+        // Binaries of version 0.1.1 write a third field.
         if (fields.Length is not (2 or 3)
             || !int.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || !DateTimeOffset.TryParse(fields[1], CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var started))
