@@ -185,7 +185,7 @@ public sealed record ProtocolLimits
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)
-            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs --typed-format 3";
+            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add --typed-format 4";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes

@@ -129,7 +129,8 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
         }
         catch (StoreException rejection) when (rejection.Status == EventStatus.Malformed)
         {
-            throw new InvalidOperationException("an import needs typed format 3: run hotstuff epoch draft --typed-format 3", rejection);
+            throw new InvalidOperationException(
+                "an import needs a chain of --typed-format 3 or later: run hotstuff epoch draft --typed-format 4", rejection);
         }
         catch (OperationCanceledException silence) when (!cancellation.IsCancellationRequested)
         {

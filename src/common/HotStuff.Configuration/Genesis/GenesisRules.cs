@@ -85,9 +85,9 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
         // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
         if (limits is { StorageQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3: add --typed-format 3");
+            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3 or later: add --typed-format 4");
         if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3: add --typed-format 3");
+            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3 or later: add --typed-format 4");
         if (limits is { HistoryQuota: not null, Format.MayHaveHistoryQuota: false })
             throw new ConfigurationProblemException($"{source}: limits.historyQuota needs typed format 4: add --typed-format 4");
         // With one quota for all, any client could lock the others out.
