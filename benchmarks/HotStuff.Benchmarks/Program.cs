@@ -15,18 +15,10 @@ if (args is ["views", var replicas])
     return ViewCost.Run(int.Parse(replicas, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["files"])
     return ManyFiles.Run();
-if (args is ["typed"])
-    return TypedCost.Run();
-if (args is ["quota", "memory" or "disk", "kv" or "typed" or "events"])
-    return await QuotaCost.RunAsync(args[1], args[2]);
-if (args is ["audit", var commands])
-    return await AuditSpeed.RunAsync(int.Parse(commands, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["history", var directory, var blocks])
     return LongHistory.Run(directory, int.Parse(blocks, System.Globalization.CultureInfo.InvariantCulture));
 if (args is [LongHistory.TaskVerb, var task, var files])
     return LongHistory.RunTask(task, files);
-if (args is ["epochs", _, _, _, _])
-    return await ManyEpochs.RunAsync(args[1..]);
 if (args is ["compare", ..])
     return await Comparison.RunAsync(args[1..]);
 if (args is ["persistence", ..])
