@@ -11,7 +11,7 @@ if (builder.Environment.IsDevelopment())
 
 // A command has at most 64 KiB, so a much larger body is not worth parsing.
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 512 * 1024);
-builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson().AddEndUsers();
+builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson(rejectNullElements: true).AddEndUsers();
 builder.Services.AddProblemDetails().AddOpenApi();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 #if jwt

@@ -9,7 +9,7 @@ using PrivateValues;
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 8 * SaltedValue.MaxValueBytes);
-builder.Services.AddTypedReplica<InvoiceBook>().AddPrivateValues().AddStrictJson();
+builder.Services.AddTypedReplica<InvoiceBook>().AddPrivateValues().AddStrictJson(rejectNullElements: true);
 builder.Services.AddProblemDetails();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 

@@ -15,7 +15,7 @@ if (args is ["reports", .. var settings])
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 16 * 1024);
-builder.Services.AddTypedReplica<Ledger>().AddStrictJson();
+builder.Services.AddTypedReplica<Ledger>().AddStrictJson(rejectNullElements: true);
 builder.Services.AddProblemDetails();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 

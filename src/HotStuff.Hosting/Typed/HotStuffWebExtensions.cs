@@ -25,6 +25,23 @@ public static class HotStuffWebExtensions
         .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => TypedJson.Align(options.JsonSerializerOptions))
         .ConfigureAll<OpenApiOptions>(api => api.AddSchemaTransformer(new ValueSchemas()).AddSchemaTransformer(new RecordSchemas()));
 
+    /// <inheritdoc cref="AddStrictJson(IServiceCollection)"/>
+    /// <param name="services">The host's services.</param>
+    /// <param name="rejectNullElements">
+    /// Also rejects null in a list or dictionary whose elements are not nullable, which would otherwise reach the route and the rules.
+    /// </param>
+    public static IServiceCollection AddStrictJson(this IServiceCollection services, bool rejectNullElements)
+    {
+        services.AddStrictJson();
+        if (!rejectNullElements)
+            return services;
+        services.AddOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>()
+            .Configure<NullElements>((options, nulls) => nulls.RejectIn(options.SerializerOptions));
+        services.AddOptions<Microsoft.AspNetCore.Mvc.JsonOptions>()
+            .Configure<NullElements>((options, nulls) => nulls.RejectIn(options.JsonSerializerOptions));
+        return services.AddHttpContextAccessor().AddSingleton<NullElements>();
+    }
+
     /// <summary>
     /// Gives each authenticated user its own <see cref="RequestId"/>s, and makes the host's <see cref="TypedClient"/> put the user's name
     /// into each <see cref="IUserRequest"/>. It works with any authentication scheme.

@@ -65,7 +65,6 @@ internal static class TypedJson
             StructParameters.Respect(type);
             AbsentLists.ReadAsEmpty(type, staysAbsent: true);
             AbsentLists.WriteAsEmpty(type);
-            NullElements.Reject(type);
             if (type.Kind == JsonTypeInfoKind.Object && type.Type.IsAssignableTo(typeof(IUserRequest)))
                 type.OnDeserialized += RequireNoUser;
         });

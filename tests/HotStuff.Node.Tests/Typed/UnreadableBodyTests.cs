@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net.Http.Headers;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 
 namespace HotStuff.Typed.Tests;
@@ -30,6 +31,30 @@ public sealed class UnreadableBodyTests
     }
 
     [Fact]
+    public async Task A_body_that_is_a_collection_may_contain_null_only_where_its_parameter_allows_it()
+    {
+        await using var host = await StartAsync();
+        (string Route, string Json, int Status)[] cases =
+        [
+            ("/array", """["a"]""", 200), ("/array", "[null]", 400), ("/nullable", "[null]", 200), ("/grouped", "[null]", 400),
+            ("/dictionary", """{"a":["b"]}""", 200), ("/dictionary", """{"a":null}""", 400), ("/dictionary", """{"a":[null]}""", 400),
+            ("/basket-controller/all", $"[{Valid}]", 200), ("/basket-controller/all", "[null]", 400), ("/filtered?tags=a", Valid, 200),
+        ];
+
+        foreach (var (route, json, status) in cases)
+            Assert.Equal((route, json, status), (route, json, await PostAsync(host, route, json)));
+    }
+
+    [Fact]
+    public async Task Without_the_option_null_elements_reach_the_route()
+    {
+        await using var host = await StartAsync(rejectNullElements: false);
+
+        Assert.Equal(200, await PostAsync(host, "/baskets", Valid.Replace("\"tea\"", "null", StringComparison.Ordinal)));
+        Assert.Equal(200, await PostAsync(host, "/array", "[null]"));
+    }
+
+    [Fact]
     public async Task The_same_exception_from_a_route_stays_a_server_error()
     {
         await using var host = await StartAsync();
@@ -37,11 +62,19 @@ public sealed class UnreadableBodyTests
         Assert.Equal(500, await PostAsync(host, "/broken", Valid));
     }
 
-    private static Task<WebHost> StartAsync() => WebHost.StartAsync(new InMemoryClient(new Old.Shop()), map: app =>
+    private static Task<WebHost> StartAsync(bool rejectNullElements = true) =>
+        WebHost.StartAsync(new InMemoryClient(new Old.Shop()), map: Map, rejectNullElements: rejectNullElements);
+
+    private static void Map(WebApplication app)
     {
+        app.MapPost("/array", (string[] names) => names.Length);
+        app.MapPost("/nullable", (string?[] names) => names.Length);
+        app.MapPost("/grouped", ([AsParameters] WebCards request) => request.Cards.Length);
+        app.MapPost("/dictionary", (Dictionary<string, List<string>> tags) => tags.Count);
+        app.MapPost("/filtered", ([FromQuery] string[] tags, WebBasket basket) => basket);
         app.MapPost("/baskets", (WebBasket basket) => basket);
         app.MapPost("/broken", (WebBasket basket) => basket with { Tender = new WebCard("") });
-    });
+    }
 
     private static async Task<int> PostAsync(WebHost host, string route, string json, string charset = "utf-8")
     {
@@ -67,10 +100,15 @@ public sealed record WebCard(string Number) : WebTender
 
 public sealed record WebBasket(WebTender Tender, ImmutableArray<string> Items, ImmutableSortedDictionary<string, string[]> Tags, string?[] Notes);
 
+public sealed record WebCards(ImmutableArray<WebCard> Cards);
+
 [ApiController]
 [Route("basket-controller")]
 public sealed class BasketController : ControllerBase
 {
     [HttpPost]
     public WebBasket Post(WebBasket basket) => basket;
+
+    [HttpPost("all")]
+    public int PostAll(IEnumerable<WebBasket> baskets) => baskets.Sum(basket => basket.Items.Length);
 }

@@ -19,12 +19,13 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
     /// <summary>The server's socket of the latest request.</summary>
     public Socket? LastSocket { get; private set; }
 
-    public static async Task<WebHost> StartAsync(IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null)
+    public static async Task<WebHost> StartAsync(
+        IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null, bool rejectNullElements = true)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(new TypedClient(chain)).AddSingleton(time ?? TimeProvider.System).AddStrictJson();
+        builder.Services.AddSingleton(new TypedClient(chain)).AddSingleton(time ?? TimeProvider.System).AddStrictJson(rejectNullElements);
         builder.Services.Configure<HotStuffClientOptions>(options => options.MaxStreams = maxStreams);
         builder.Services.AddOpenApi().AddControllers().AddApplicationPart(typeof(WebHost).Assembly);
         builder.Services.AddTransient<Microsoft.AspNetCore.Mvc.ApiExplorer.IApiDescriptionProvider, TypedApiDescriptions>();
