@@ -58,6 +58,11 @@ public sealed record CommandResult : CommandAnswer
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<string?>? Remarks { get; init; }
 
+    /// <summary>The columns of a page whose long values the text summarizes. The data stays whole.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Summarized { get; init; }
+
     /// <summary>Optional action to run after the answer is sent.</summary>
     [JsonIgnore]
     public Action? Afterwards { get; init; }

@@ -24,7 +24,7 @@ public static class ResultText
                 [.. Properties(result.Data).Where(field => !IsUnnamedMember(field)).Select(field =>
                     (IReadOnlyList<Cell>)[new Cell(Words(field.Key)), new Cell(Shown(field.Value))])]),
             ResultShape.Table => Table(result.Data),
-            ResultShape.Page => PageText.Lines(result.Data),
+            ResultShape.Page => PageText.Lines(result.Data, result.Summarized ?? []),
             _ => Items(result.Data).Select(row => string.Join(" | ", Properties(row).Select(field => Shown(field.Value)))),
         };
         return result.Note is { } note ? lines.Append(Clean(note)) : lines;

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using HotStuff.Cluster;
+using HotStuff.Operator;
 
 namespace HotStuff.Typed.Tests;
 
@@ -25,6 +26,18 @@ public sealed class RowHistoryTests
             request = request with { Cursor = page.Next };
             return page.Items.Select(change => $"{change["number"]} {change["rows"]?.ToJsonString()}");
         }
+    }
+
+    [Fact]
+    public void The_text_summarizes_a_batch_and_keeps_its_user_and_the_row()
+    {
+        var (batch, row) = (string.Join(',', Enumerable.Range(0, 500)), new string('r', 200));
+        var json = $$"""{"items":[{"command":{"users":[{{batch}}],"user":"ann"},"response":[{{batch}}],"rows":["{{row}}"]}]}""";
+
+        var result = InspectPalette.ResultOf(new ViewRequest(InspectedView.History, Limit: 1), JsonNode.Parse(json)!);
+
+        Assert.Equal($$"""{"users":[... 500 items],"user":"ann"}  [... 500 items]  ["{{row}}"]""", ResultText.Lines(result).ElementAt(1));
+        Assert.Equal(json, result.Data.ToJsonString());
     }
 
     [Theory]

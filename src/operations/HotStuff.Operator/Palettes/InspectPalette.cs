@@ -68,6 +68,8 @@ internal sealed class InspectPalette : ICommandPalette
         {
             Shape = ResultShape.Page,
             Data = page,
+            // The command of an import has hundreds of other rows.
+            Summarized = request.View == InspectedView.History ? ["command", "response"] : null,
             Note = page["next"] is { } next ? $"for more {items}, repeat the command with {Cursor.Name} {next}"
                 : auditedFrom is not null ? $"no other changes of this key from {auditedFrom} to height {page["height"]}"
                 : request.View == InspectedView.History ? "the feed has no earlier changes of this key; for all, inspect an archive"
