@@ -20,11 +20,13 @@ builder.Services.AddProblemDetails();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 
 // To export metrics and traces, set OTEL_EXPORTER_OTLP_ENDPOINT=http://localhost:4317
-var telemetry = builder.Services.AddOpenTelemetry()
-    .WithMetrics(metrics => metrics.AddHotStuffInstrumentation())
-    .WithTracing(traces => traces.AddSource("Microsoft.AspNetCore").AddHotStuffInstrumentation());
 if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is not null)
-    telemetry.UseOtlpExporter();
+{
+    builder.Services.AddOpenTelemetry()
+        .WithMetrics(metrics => metrics.AddHotStuffInstrumentation())
+        .WithTracing(traces => traces.AddSource("Microsoft.AspNetCore").AddHotStuffInstrumentation())
+        .UseOtlpExporter();
+}
 
 var app = builder.Build();
 app.UseStatusCodePages();

@@ -58,7 +58,7 @@ internal sealed class CommandBatcher(
         var sequence = window.Add(owner, tag, index);
         _builder!.Add(sequence, command, wantsReceipt: owner is ReceiptRequest);
         if (owner is TaskCompletionSource<CommandResult> { Task.AsyncState: Activity parent })
-            _traces.Send(sequence, parent.Context);
+            _traces.Add(sequence, parent.Context);
         if (isAlone)
             SealBatch();
     }
@@ -128,6 +128,7 @@ internal sealed class CommandBatcher(
 
     private void SealBatch()
     {
+        _traces.Flush();
         var segment = _builder!.Take(_time.GetTimestamp());
         window.Attach(segment);
         sender.Add(segment);

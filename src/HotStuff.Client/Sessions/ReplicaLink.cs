@@ -118,6 +118,16 @@ internal sealed class ReplicaLink(
     public bool TrySubmit(Submit message) =>
         _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
 
+    /// <summary>Like <see cref="TrySubmit"/> for each message, but with one write.</summary>
+    public void SubmitAll(IEnumerable<Submit> messages)
+    {
+        if (_connection is not { HasSession: true, Sender: var sender })
+            return;
+        foreach (var message in messages)
+            sender.TryHold(FrameType.Submit, message);
+        sender.Flush();
+    }
+
     /// <summary>Checks the HMAC of results or answers, or their signature if they have no HMAC.</summary>
     public bool IsAuthentic(byte[] statement, ByteString signature, ByteString mac) =>
         mac.IsEmpty ? keys.Verify(Replica, statement, new Signature(signature.Memory)) : ReplyKeys.Verify(statement, mac);

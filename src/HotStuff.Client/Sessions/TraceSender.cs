@@ -10,19 +10,31 @@ namespace HotStuff.Client.Sessions;
 /// </remarks>
 internal sealed class TraceSender(LinkPool links, TimeProvider time)
 {
+    private readonly List<(long Sequence, ActivityContext Parent)> _batch = [];
     private long _secondBegan;
-    private uint _inSecond;
+    private long _inSecond;
 
-    public void Send(long sequence, ActivityContext parent)
+    public void Add(long sequence, ActivityContext parent) => _batch.Add((sequence, parent));
+
+    /// <summary>Sends the contexts of a batch, with one write to each replica.</summary>
+    public void Flush()
     {
+        if (_batch.Count == 0)
+            return;
         if (_inSecond == 0 || time.GetElapsedTime(_secondBegan).TotalSeconds >= 1)
             (_secondBegan, _inSecond) = (time.GetTimestamp(), 0);
-        _inSecond++;
-        Submit? message = null;
+        List<Submit>? messages = null;
         foreach (var link in links.Current.All)
         {
-            if (_inSecond <= link.Welcome?.TracesPerSecond)
-                link.TrySubmit(message ??= new Submit { TracedSequence = (ulong)sequence, TraceParent = TraceParent.Write(parent) });
+            var allowed = Math.Min(_batch.Count, (link.Welcome?.TracesPerSecond ?? 0) - _inSecond);
+            if (allowed > 0)
+                link.SubmitAll((messages ??= _batch.ConvertAll(MessageOf)).Take((int)allowed));
         }
+
+        _inSecond += _batch.Count;
+        _batch.Clear();
     }
+
+    private static Submit MessageOf((long Sequence, ActivityContext Parent) command) =>
+        new() { TracedSequence = (ulong)command.Sequence, TraceParent = TraceParent.Write(command.Parent) };
 }

@@ -24,6 +24,17 @@ public class FrameSenderTests
     }
 
     [Fact]
+    public void Held_frames_leave_in_one_write()
+    {
+        _ = _sender.RunAsync(_connection, CancellationToken.None);
+        Assert.All(Enumerable.Range(0, 3), _ => Assert.True(_sender.TryHold(FrameType.StatusRequest, Message)));
+
+        _sender.Flush();
+
+        Assert.Equal((3 * FrameSize, 1), (_connection.Written, _connection.Writes));
+    }
+
+    [Fact]
     public void A_frame_sent_before_the_connection_exists_is_queued()
     {
         Assert.True(_sender.TrySend(FrameType.StatusRequest, Message));

@@ -22,10 +22,16 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
     /// <summary>Sends or queues a frame; false if full or closed.</summary>
     public bool TrySend(FrameType type, IMessage message) => TrySend(new Outgoing(type, message, message.CalculateSize())) == Sent.Taken;
 
+    /// <summary>Queues a frame that leaves with the next one, or at <see cref="Flush"/>; false if full or closed.</summary>
+    public bool TryHold(FrameType type, IMessage message) =>
+        TrySend(new Outgoing(type, message, message.CalculateSize()), isDeferred: true) == Sent.Taken;
+
+    public void Flush() => Wake();
+
     /// <summary>Like <see cref="TrySend"/>, but the thread pool writes the frame, together with those that follow until then.</summary>
     public bool TrySendSoon(FrameType type, IMessage message, HostRuntime runtime)
     {
-        if (TrySend(new Outgoing(type, message, message.CalculateSize()), isDeferred: true) != Sent.Taken)
+        if (!TryHold(type, message))
             return false;
         if (!Interlocked.Exchange(ref _isWakeQueued, true))
             runtime.Queue(this);
