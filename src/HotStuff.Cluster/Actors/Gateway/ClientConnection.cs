@@ -41,6 +41,7 @@ public sealed class ClientConnection
         IClientHandler handler,
         bool isRefused,
         Traffic traffic,
+        PushPacer pushes,
         SharedCredit shared,
         SharedCredit sharedWaiting,
         Accounts accounts,
@@ -60,7 +61,7 @@ public sealed class ClientConnection
             Address);
         WaitingQueries = new WaitingQueries(_credit, sharedWaiting, Address);
         _accounts = accounts;
-        _outbox = new ClientOutbox(options, traffic, _credit, ChargeOverhead, checkBacklog, End);
+        _outbox = new ClientOutbox(options, traffic, pushes, _credit, ChargeOverhead, checkBacklog, End);
         _handshake = new ClientHandshake(options, _outbox, isRefused);
         _requests = new RequestDispatcher(options, _handshake, _outbox, _credit, handler, this);
     }

@@ -33,6 +33,7 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly long[] _disconnects = new long[Enum.GetValues<ClientDisconnect>().Length];
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Traffic _traffic = new();
+    private readonly PushPacer _pushes;
     private readonly SharedCredit _credit;
     private readonly SharedCredit _waitingCredit = new(WaitingQueries.MaxBytesInAll);
     private readonly Accounts _accounts;
@@ -53,6 +54,7 @@ public sealed class ClientListener : IAsyncDisposable
             IsExempt = one => one.IsEnding,
             Runtime = options.Runtime,
         };
+        _pushes = new PushPacer(options.Runtime);
         _credit = new SharedCredit(options.MaxQueuedBytesInAll);
         _accounts = options.Accounts ?? new Accounts(options.TimeProvider);
         _checking = options.TimeProvider.CreateTimer(_ => CheckReading(), null, CheckInterval, CheckInterval);
@@ -121,6 +123,7 @@ public sealed class ClientListener : IAsyncDisposable
         foreach (var connection in _connections.All)
             connection.Close();
         await _connections.WhenRemoved();
+        _pushes.Dispose();
         _stop.Dispose();
     }
 
@@ -137,7 +140,7 @@ public sealed class ClientListener : IAsyncDisposable
         }
 
         var connection = new ClientConnection(
-            remote, _options, _handler, isRefused, _traffic, _credit, _waitingCredit, _accounts, CheckBacklog);
+            remote, _options, _handler, isRefused, _traffic, _pushes, _credit, _waitingCredit, _accounts, CheckBacklog);
         _connections.Serve(connection, () => ServeAsync(connection, stream));
     }
 

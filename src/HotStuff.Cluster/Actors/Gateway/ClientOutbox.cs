@@ -12,6 +12,7 @@ namespace HotStuff.Cluster.Clients;
 /// </summary>
 /// <param name="options">The listener's options.</param>
 /// <param name="traffic">The byte counters of all connections.</param>
+/// <param name="pushes">Paces the pushed pages of all connections.</param>
 /// <param name="credit">Unsent bytes count against this credit, and answered queries release it.</param>
 /// <param name="charge">Charges the client for a rejection.</param>
 /// <param name="checkBacklog">Called when all connections together have too many unsent bytes.</param>
@@ -19,6 +20,7 @@ namespace HotStuff.Cluster.Clients;
 internal sealed class ClientOutbox(
     ClientListenerOptions options,
     Traffic traffic,
+    PushPacer pushes,
     ReadingCredit credit,
     Action<double> charge,
     Action checkBacklog,
@@ -158,9 +160,7 @@ internal sealed class ClientOutbox(
     public void Push(ulong id, SignablePage? page)
     {
         var signed = page?.TrySign(options.Signatures!.Signer, options.Committee.Chain, options.CurrentLimits.HistoryId);
-        var push = new Push { Id = id, Page = signed };
-        // Results must not wait in the gateway for a system call per subscriber.
-        OnQueued(_sender.TrySendSoon(FrameType.Push, push, options.Runtime));
+        OnQueued(pushes.TrySend(_sender, new Push { Id = id, Page = signed }));
         credit.ReleaseQuery();
     }
 
