@@ -1,3 +1,4 @@
+using System.Net.ServerSentEvents;
 using Auctions;
 using HotStuff.Client;
 using HotStuff.Typed;
@@ -47,11 +48,11 @@ internal sealed class AuctionService(ComparisonOptions options, CancellationToke
 
     public override Task ReadByHttpAsync(int row) => Http.GetByteArrayAsync(At(row, $"lots/{_lots[row].Id}"));
 
+    /// <summary>Like etcd's watch, a stream trusts one server. Verifying clients would mostly measure their own CPU time.</summary>
     public override async Task SubscribeAsync(int subscriber, Action changed, CancellationToken stop)
     {
-        await using var connection = await HotStuffClient.ConnectAsync(Servers.PathOf("genesis.json"), stop);
-        var (_, last) = await _house.ReadWithNumberAsync(new GetLot(_lots[0].Id), stop);
-        await foreach (var _ in new TypedClient(connection).ChangesAsync(last, stop))
+        await using var events = await Http.GetStreamAsync(At(subscriber, "changes"), stop);
+        await foreach (var _ in SseParser.Create(events).EnumerateAsync(stop))
             changed();
     }
 
