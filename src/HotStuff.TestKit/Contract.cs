@@ -91,6 +91,8 @@ public static class Contract
     {
         if (machine.MaxStoredResponseBytesIn(version) is var limit and not TypedStateMachine.DefaultMaxStoredResponseBytes)
             yield return $"limit of stored responses: {Text(limit)}";
+        if (machine.ResponseRetentionIn(version) is var retention && retention != ResponseRetention.Default)
+            yield return $"retention of responses: {Text(retention)}";
         if (machine.MaxTableOperationsIn(version) is var budget and not OperationBudget.Unlimited)
             yield return $"limit of table operations: {Text(budget)}";
         var declared = machine.Declarations;

@@ -51,8 +51,8 @@ public sealed class TypedClient
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
     /// <param name="request">
-    /// An optional request id, such as an <c>Idempotency-Key</c>. For 24 hours, the same command with the same id gets the original
-    /// response again. An empty string is no id.
+    /// An optional request id, such as an <c>Idempotency-Key</c>. The same command with the same id gets the original response again,
+    /// by default for a day (<see cref="TypedStateMachine.ResponseRetentionIn"/>). An empty string is no id.
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The command may still run until its deadline.</param>
     public async Task<TAnswer> SendAsync<TAnswer>(

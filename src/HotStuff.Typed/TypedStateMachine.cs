@@ -114,6 +114,13 @@ public abstract class TypedStateMachine
     public virtual long MaxStoredResponseBytesIn(int version) => DefaultMaxStoredResponseBytes;
 
     /// <summary>
+    /// How long after its deadline the response of a command with a request id is kept: from a minute to 365 days, and a day by default.
+    /// A later retry runs the command again. It is part of the rules, so the value for a version that has been active must never change.
+    /// </summary>
+    /// <param name="version">The version of the rules in which the command runs.</param>
+    public virtual TimeSpan ResponseRetentionIn(int version) => ResponseRetention.Default;
+
+    /// <summary>
     /// The table operations that one command, timer or query may make; by default there is no limit. A request that needs more gets
     /// <see cref="RefusalKind.Failed"/> on all replicas, and changes nothing. The budget is part of the rules, so the value for a version
     /// that has been active must never change.
@@ -169,7 +176,7 @@ public abstract class TypedStateMachine
     {
     }
 
-    uint IStoredMachine.TakeWritesChecksum() => _changes.TakeChecksum();
+    uint IStoredMachine.TakeWritesChecksum() => _changes.TakeChecksum() ^ State.Retention.TakeChecksum();
 
     void IStoredMachine.OnRestored(Height height)
     {

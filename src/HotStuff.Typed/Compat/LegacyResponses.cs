@@ -77,7 +77,7 @@ internal sealed class LegacyResponses(MachineState state, ResponseQuota quota, N
 
     private void Add(in IdentifiedCommand command, byte[] key, byte[] entry, byte[] charge)
     {
-        var expiry = command.Envelope.Deadline + (command.IsNamed ? Day : Grace);
+        var expiry = command.IsNamed ? state.Retention.Assign(command.Envelope) : command.Envelope.Deadline + Grace;
         state.Store.Put(key, entry);
         state.Store.Put(OwnKeys.Of(OwnEntry.Expiry, expiry, key.AsSpan(2)), charge);
         state.Clock.NextExpiry = Math.Min(state.Clock.NextExpiry, expiry);

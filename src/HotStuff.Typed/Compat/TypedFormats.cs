@@ -17,11 +17,11 @@ internal sealed class TypedFormats(MachineState state, IServiceRules rules)
     };
 
     /// <summary>Nothing is rewritten, because each format reads all entries of the earlier ones.</summary>
-    public static void Raise(ref Clock clock, int format)
+    public static void Raise(ref Clock clock, int format, ResponseRetention retention)
     {
         if (format <= clock.Format)
             return;
-        var allExpired = clock.Time + (2 * StoredResponses.Day);
+        var allExpired = retention.AllExpired;
         if (clock.Format == 1 && LegacyResponses.Exist(clock))
             clock.Format1ResponsesUntil = allExpired;
         if (clock.Format < 3)

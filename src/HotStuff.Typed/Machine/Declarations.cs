@@ -36,6 +36,8 @@ internal sealed class Declarations
         var types = RecordTypes.Within(RootsIn(TypedJson.Latest), TypedJson.Latest);
         if (types.Select(type => RecordTypes.Problem(type, machine.LatestVersion)).FirstText() is { } problem)
             throw Mistake(problem);
+        if (ResponseRetention.ProblemOf(machine) is { } retention)
+            throw Mistake(retention);
     }
 
     public IReadOnlyCollection<Handler> Handlers => _handlers.Values;

@@ -7,6 +7,8 @@ internal interface IServiceRules
 
     long MaxStoredResponseBytesIn(int version);
 
+    TimeSpan ResponseRetentionIn(int version);
+
     long MaxTableOperationsIn(int version);
 
     void Begin(int version);

@@ -16,6 +16,7 @@ internal sealed class MachineState
     {
         Tables = new CommandStore(Store);
         Budget = new OperationBudget(rules, this);
+        Retention = new ResponseRetention(rules, this);
         _formats = new TypedFormats(this, rules);
     }
 
@@ -27,6 +28,8 @@ internal sealed class MachineState
     public CommandStore Tables { get; }
 
     public OperationBudget Budget { get; }
+
+    public ResponseRetention Retention { get; }
 
     public LossyWrites Writes { get; } = new();
 
@@ -82,7 +85,7 @@ internal sealed class MachineState
         var time = Math.Max(_clock.Time, context.Time?.ToUnixTimeMilliseconds() ?? 0);
         Journal.LetTimePass(ref _clock, time - _clock.Time);
         _clock.Time = time;
-        TypedFormats.Raise(ref _clock, context.TypedFormat);
+        TypedFormats.Raise(ref _clock, context.TypedFormat, Retention);
     }
 
     public void AdmitCaller()

@@ -8,7 +8,7 @@ namespace HotStuff.Typed;
 /// Request ids are random, so compactions, checkpoints and replicas that catch up must keep revisiting whatever is stored under them. Here
 /// that is only the index, with 42 bytes for an id. The responses are added at one end of their range, and removed at the other.
 /// </remarks>
-internal sealed class NamedResponses(EntryStore store, ResponseQuota quota)
+internal sealed class NamedResponses(EntryStore store, ResponseQuota quota, ResponseRetention retention)
 {
     // What a response is charged for its two entries, in addition to its own bytes.
     private const int OverheadBytes = 200;
@@ -28,7 +28,7 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota)
 
     public void Add(byte[] id, in IdentifiedCommand command, ResponsePool pool, byte[] answer, ref Clock clock)
     {
-        var expiry = command.Envelope.Deadline + Day;
+        var expiry = retention.Assign(command.Envelope);
         var charge = ResponseQuota.ChargeFor(command.Requester, pool, OverheadBytes + answer.Length);
         quota.Add(charge, ref clock);
         store.Put(IndexKeyOf(id), OwnKeys.BytesOf(expiry));

@@ -6,6 +6,7 @@ internal class StoredResponses
     /// <summary>For this many milliseconds after the deadline, a client can still learn for certain whether its command ran.</summary>
     public const long Grace = 60_000;
 
+    /// <summary>The most milliseconds by which a deadline may lie ahead.</summary>
     public const long Day = 24 * 60 * 60_000;
 
     /// <summary>
@@ -25,7 +26,7 @@ internal class StoredResponses
     {
         _rules = rules;
         _quota = new ResponseQuota(state.Store);
-        _named = new NamedResponses(state.Store, _quota);
+        _named = new NamedResponses(state.Store, _quota, state.Retention);
         State = state;
         Unnamed = new UnnamedResponses(state.Store, _quota);
         Legacy = new LegacyResponses(state, _quota, _named);
