@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Crypto;
 using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
@@ -66,7 +67,9 @@ internal sealed class AuditCommand : FileCommand
         var plan = new AuditPlan(genesis, Array.ConvertAll(archives, Path.GetFullPath))
         {
             ExportFile = filter?.FullFile ?? export,
-            BackupFile = arguments.GetValue(_backup) is { } backup ? Path.GetFullPath(await files.BackupAsync(backup)) : null,
+            BackupFile = arguments.GetValue(_backup) is { } backup
+                ? Path.GetFullPath(await files.PlainBackupAsync(backup, Genesis.Load(genesis)))
+                : null,
             SkipsReads = arguments.GetValue(_skipReads),
             MinHeight = arguments.GetValue(_minHeight) ?? 0,
             Progress = files.Progress,

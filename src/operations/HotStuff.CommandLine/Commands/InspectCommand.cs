@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using HotStuff.Cluster;
+using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.Operator;
 using HotStuff.StateMachine;
@@ -73,7 +74,7 @@ internal sealed class InspectCommand : FileCommand
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         if (program is null)
             machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
-        var file = isArchive ? null : Path.GetFullPath(await files.BackupAsync(backup));
+        var file = isArchive ? null : Path.GetFullPath(await files.PlainBackupAsync(backup, Genesis.Load(genesis)));
         OfflinePlan plan = request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
             : export is null ? new InspectionPlan(genesis, file!, request!)
             : new ExportPlan(genesis, file!, request, export);

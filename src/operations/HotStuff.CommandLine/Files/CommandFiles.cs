@@ -49,7 +49,7 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
         {
             // Other data could fill the disk before anything looks at it.
             if (file.Stream.Position == 0 && !MayBeginBackup(buffer.AsSpan(0, count)))
-                throw new ProblemException($"{name} is not a HotStuff backup file: decrypt and decompress it first");
+                throw new ProblemException($"{name} is not a HotStuff backup file: decrypt it, and undo any compression but gzip");
             file.Stream.Write(buffer.AsSpan(0, count));
             file.FlushIfDue();
             Progress.Bytes("received", file.Stream.Position);
@@ -57,6 +57,22 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
 
         if (file.Stream.Position == 0)
             throw new ProblemException($"{name} is empty: check the command that writes to the pipe");
+        file.Complete();
+        return spool;
+    }
+
+    /// <summary>Like <see cref="BackupAsync"/>, but also decompresses it, so that a service's program of any release can read it.</summary>
+    public async Task<string> PlainBackupAsync(string path, Genesis genesis)
+    {
+        path = await BackupAsync(path);
+        await using var source = File.OpenRead(path);
+        if (!CompressedBackup.Is(source))
+            return path;
+        var spool = NewSpool(Named(path));
+        using var file = new NewFile(spool);
+        await using var content = new CompressedBackup(source, path, file);
+        foreach (var _ in new Backup(content, path, genesis.Trusting([]), Progress).ReadState())
+            Progress.Bytes("decompressed", source.Position, source.Length);
         file.Complete();
         return spool;
     }
@@ -110,7 +126,10 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
         _scratch?.Dispose();
     }
 
-    private static bool MayBeginBackup(ReadOnlySpan<byte> start) => start.StartsWith("hotstuff/"u8) || "hotstuff/"u8.StartsWith(start);
+    private static bool MayBeginBackup(ReadOnlySpan<byte> start) =>
+        MayBegin(start, "hotstuff/"u8) || MayBegin(start, CompressedBackup.Magic);
+
+    private static bool MayBegin(ReadOnlySpan<byte> start, ReadOnlySpan<byte> magic) => start.StartsWith(magic) || magic.StartsWith(start);
 
     private string NewSpool(string name)
     {

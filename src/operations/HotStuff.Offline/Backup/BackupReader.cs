@@ -34,7 +34,7 @@ internal sealed class BackupReader
         for (var id = Certificate.Block; id != root; id = Runs[^1].Parent)
         {
             Runs.Add(TakeRun(id, root));
-            progress.Bytes("verified", _next.Offset, Length);
+            progress.Bytes("verified", _next.Offset, Length == CompressedBackup.UnknownLength ? null : Length);
         }
 
         if (_claim is null)

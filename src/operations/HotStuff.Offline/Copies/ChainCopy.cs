@@ -50,7 +50,7 @@ internal sealed class ChainCopy(string name) : IDisposable
         return Read(name ?? path, copy =>
         {
             if (!Directory.Exists(path))
-                copy.AddBackup(copy.Own(File.OpenRead(path)), genesis, progress);
+                copy.AddBackup(copy.OpenBackup(path), genesis, progress);
             else if (OfflineState.HasStore(path))
                 new StoreScan(copy, genesis, progress).AddDirectory(path);
             else
@@ -180,6 +180,12 @@ internal sealed class ChainCopy(string name) : IDisposable
     {
         while (_owned.TryPop(out var resource))
             resource.Dispose();
+    }
+
+    private Stream OpenBackup(string path)
+    {
+        var file = Own(File.OpenRead(path));
+        return CompressedBackup.Is(file) ? Own(new CompressedBackup(file, name, Own(new NewFile(CreateScratch().PathOf("backup"))))) : file;
     }
 
     private StoreException LocalFailure(Exception problem)

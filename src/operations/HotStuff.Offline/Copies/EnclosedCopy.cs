@@ -21,7 +21,8 @@ internal static class EnclosedCopy
             .Select(CopyWith).Max(StringComparer.Ordinal);
     }
 
-    private static string? CopyWith(string file) => Path.GetExtension(file) == ".backup" ? file
+    private static string? CopyWith(string file) =>
+        Path.GetExtension(file) == ".backup" || file.EndsWith(".backup.gz", StringComparison.Ordinal) ? file
         : Path.GetDirectoryName(file) is { } directory && (ArchiveFile.TryParse(file) is not null || OfflineState.HasStore(directory))
             ? directory
             : null;

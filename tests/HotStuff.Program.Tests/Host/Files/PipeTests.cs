@@ -35,7 +35,8 @@ public sealed class PipeTests : IDisposable
         {
             var result = await RunAsync($"""
                 cd '{cluster.Path}'
-                hotstuff backup - --dir . | gzip > b.gz
+                hotstuff backup - --dir . --compress | cat > b.gz
+                hotstuff backup - --dir . | hotstuff backup - --dir . --verify
                 hotstuff down --dir .
                 gunzip < b.gz | hotstuff restore - --dir . --data restored --lost-chain
                 """);
@@ -53,6 +54,7 @@ public sealed class PipeTests : IDisposable
     [PlatformTheory(Needs.Linux)]
     [Trait("Run", "long")]
     [InlineData("cat chain.backup | hotstuff inspect - --key-value --export -")]
+    [InlineData("gzip < chain.backup | hotstuff inspect - --key-value --export -")]
     [InlineData("mkfifo out; cat out & hotstuff inspect <(cat chain.backup) --genesis <(cat genesis.json) --key-value --export out")]
     [InlineData("{ echo a; hotstuff inspect /dev/stdin --key-value --export /dev/stdout; echo b; } < chain.backup > all; sed '1d;$d' all")]
     public async Task A_pipe_gets_the_same_export_as_a_file(string script)
@@ -70,7 +72,8 @@ public sealed class PipeTests : IDisposable
     [InlineData($"ulimit -f 1; DOTNET_EnableWriteXorExecute=0 {Export} rows", "rows: cannot write to .*: the file is too large")]
     [InlineData("ulimit -f 4; DOTNET_EnableWriteXorExecute=0 hotstuff inspect chain.backup --key-value tables", "too large for its")]
     [InlineData("head -c 99 chain.backup | hotstuff inspect - --key-value tables", "standard input is truncated")]
-    [InlineData("gzip < chain.backup | hotstuff backup - --genesis genesis.json --verify", "decompress it first")]
+    [InlineData("base64 chain.backup | hotstuff backup - --genesis genesis.json --verify", "undo any compression but gzip")]
+    [InlineData("gzip < chain.backup | head -c -99 | hotstuff inspect - --key-value tables", "standard input is truncated")]
     public async Task A_failure_is_one_line_and_writes_no_data(string script, string reason)
     {
         var result = await RunAsync(script);

@@ -16,6 +16,7 @@ internal sealed class BackupCommand : FileCommand
     private readonly Option<bool> _force = NewOption.Flag(
         "--force", "Continues if fewer than a quorum of replicas respond; the backup may then lack acknowledged commands");
 
+    private readonly Option<bool> _compress = NewOption.Flag("--compress", "Writes a gzip file, which all commands read directly");
     private readonly Option<bool> _verify = NewOption.Flag("--verify", "Verifies an existing backup against the genesis file, offline");
 
     public BackupCommand()
@@ -24,13 +25,13 @@ internal sealed class BackupCommand : FileCommand
         Add(_file);
         _current.AddTo(this);
         _key.AddTo(this);
-        Add(_from, _force, _verify);
+        Add(_from, _force, _compress, _verify);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff backup monday.backup --dir ./local",
-        "hotstuff backup monday.backup --genesis genesis.json --key replica-0.key",
+        "hotstuff backup monday.backup.gz --compress --genesis genesis.json --key replica-0.key",
         "hotstuff backup monday.backup --genesis genesis.json --verify",
     ];
 
@@ -39,7 +40,7 @@ internal sealed class BackupCommand : FileCommand
         var (path, options) = (arguments.GetRequiredValue(_file), _current.Read(arguments));
         if (arguments.GetValue(_verify))
         {
-            path = await files.BackupAsync(path);
+            path = await files.PlainBackupAsync(path, options.Genesis);
             await using var stream = File.OpenRead(path);
             files.Report($"{path} is valid: {Verify(stream, path, options.Genesis, files.Progress)}");
             return ExitCode.Ok;
@@ -49,18 +50,27 @@ internal sealed class BackupCommand : FileCommand
         var (key, secret) = await _key.LoadAsync(arguments, options, _current.LocalCluster(arguments), cancellationToken);
         using var loaded = secret;
         using var file = new NewFile(path);
-        var writer = new BackupWriter(options, key, file.Stream)
+        // Downloading and verifying both seek. This file is never completed, and the temporary directory may be too small for it.
+        using var uncompressed = arguments.GetValue(_compress) ? new NewFile($"{path}.uncompressed") : null;
+        var download = uncompressed ?? file;
+        var writer = new BackupWriter(options, key, download.Stream)
         {
             From = arguments.GetValue(_from) is { } index ? new ReplicaId(index) : null,
             AcceptsStale = arguments.GetValue(_force),
             Progress = (bytes, total) =>
             {
-                file.FlushIfDue();
+                download.FlushIfDue();
                 files.Progress.Bytes("written", bytes, total);
             },
         };
         await writer.WriteAsync(cancellationToken);
-        var description = Verify(file.Stream, path, options.Genesis, files.Progress);
+        var description = Verify(download.Stream, path, options.Genesis, files.Progress);
+        if (uncompressed is not null)
+        {
+            CompressedBackup.Compress(uncompressed.Stream, file, files.Progress);
+            description += $"{Environment.NewLine}Compressed to {WorkProgress.Size(file.Stream.Length)}.";
+        }
+
         file.Complete();
         await files.DeliverAsync();
         files.Report($"{path}: {description}");
