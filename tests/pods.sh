@@ -42,7 +42,7 @@ operator() { (cd production/operator && hotstuff "$@") > logs/operator 2>&1; }
 has_logged() { grep -qF "$2" "logs/$1"; }
 serves() { [ "$(openssl s_client -connect h-0:8080 < /dev/null 2> /dev/null | openssl x509)" = "$(cat "$1")" ]; }
 has_epochs() { jq -e --argjson count "$2" '.handovers | length == $count' "claims/$1"/epochs/chain-*.epochs > /dev/null 2>&1; }
-newest_backup() { printf '%s\n' claims/backups-h-0/r0/*.backup | tail -n 1; }
+newest_backup() { printf '%s\n' claims/backups-h-0/r0/*.backup.gz | tail -n 1; }
 each_pod() { for pod in "${pods[@]}"; do "$1" "$pod"; done; }
 
 eventually() {

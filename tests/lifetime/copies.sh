@@ -12,7 +12,7 @@ back_up() {
     succeeds "$1" hotstuff backup backups/manual.backup --genesis genesis.json --key "$(key_of "$1")"
   fi
   mkdir -p "$work/vault"
-  find "$work/$1/backups" -name '*.backup' -exec install -m 644 {} "$work/vault/last.backup" \;
+  find "$work/$1/backups" -name '*.backup*' -exec install -m 644 {} "$work/vault/last.backup" \;
 }
 
 # A new copy replaces that of the same machine.

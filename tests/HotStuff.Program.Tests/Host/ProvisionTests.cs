@@ -179,6 +179,29 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal($"{key}", Assert.Single(settings.BackupKeys));
     }
 
+    [PlatformFact(Needs.Linux)]
+    public async Task The_backup_job_keeps_the_newest_copies_and_deletes_none_if_it_fails()
+    {
+        await ProvisionAsync("--backups", _directory.Path, "--keep-backups", "2");
+        var folder = Directory.CreateDirectory(Path.Combine(_directory.Path, "r3")).FullName;
+        foreach (var name in (string[])["0.backup", "1.backup.gz", "10.backup.gz", "11.backup.gz.hotstuff.partial"])
+            await File.WriteAllTextAsync(Path.Combine(folder, $"daily-{name}"), "");
+
+        Assert.Equal((1, 4), (await RunJobAsync("false"), Directory.GetFiles(folder).Length));
+        Assert.Equal(0, await RunJobAsync("[ $3 = --compress ]; touch $2"));
+        Assert.Matches(
+            @"^daily-10.backup.gz \S+partial daily-\w+Z.backup.gz$",
+            string.Join(' ', Directory.GetFiles(folder).Select(Path.GetFileName).Order(StringComparer.Ordinal)));
+
+        async Task<int> RunJobAsync(string tool)
+        {
+            using var shell = TestProcess.Start(
+                new ProcessStartInfo("sh", ["-c", $"hotstuff() {{ {tool}; }}; . \"$0\"", Path.Combine(Out, "d.example", "node", "backup")]));
+            await shell.WaitForExitAsync();
+            return shell.ExitCode;
+        }
+    }
+
     [PlatformFact(Needs.Ecdsa)]
     public async Task In_Kubernetes_the_restore_has_the_volumes_of_the_node_and_the_backup_job_lacks_its_key()
     {
@@ -289,6 +312,7 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--hosts names 2 hosts; allowed: 4", "--hosts", "a,b", "--protocol", "fast")]
     [InlineData("--archive is 'archive'", "--hosts", "a", "--archive", "archive")]
     [InlineData("--backups is '/a b'", "--hosts", "a", "--backups", "/a b")]
+    [InlineData("--keep-backups needs --backups", "--hosts", "a", "--keep-backups", "2")]
     [InlineData("are both '/srv'", "--hosts", "a", "--archive", "/srv", "--backups", "/srv/")]
     [InlineData("another volume at /data", "--hosts", "a", "--archive", "/data", "--kubernetes")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]

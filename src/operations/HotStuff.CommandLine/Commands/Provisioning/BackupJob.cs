@@ -7,7 +7,10 @@ internal static class BackupJob
 {
     public const string Script = "backup";
     public const string KeyFile = "backup.key";
-    public const int Kept = 7;
+    public const int DefaultKept = 7;
+
+    /// <summary>A command that lists the job's backups, oldest first. A job of 0.5.0 has left uncompressed ones.</summary>
+    public static string ListIn(string folder) => $@"printf '%s\n' {folder}/daily-* | sed -En '/\.backup(\.gz)?$/p'";
 
     /// <summary>Writes both files into the node's folder, and returns the public key that the node must admit.</summary>
     public static string Write(string node, ReplicaMachine machine, string folder)
@@ -17,13 +20,13 @@ internal static class BackupJob
             Path.Combine(node, Script),
             $"""
             #!/bin/sh
-            # Takes a backup. If that succeeds, deletes all but the newest {Kept} that this script has written.
+            # Takes a backup. If that succeeds, deletes all but the newest {machine.KeptBackups} that this script has written.
             set -eu
             cd "$(dirname "$0")"
             mkdir -p {folder}
-            hotstuff backup "{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup" \
+            hotstuff backup "{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup.gz" --compress \
               {machine.ChainArguments(".")} --client-key {KeyFile} --from {machine.Validator.Replica.Index}
-            printf '%s\n' {folder}/daily-*.backup | head -n -{Kept} | xargs -r rm
+            {ListIn(folder)} | head -n -{machine.KeptBackups} | xargs -r rm
 
             """);
         return $"{key}";

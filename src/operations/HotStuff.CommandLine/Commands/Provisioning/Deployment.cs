@@ -66,7 +66,7 @@ internal sealed record Deployment(
         if (machine.ResponseGibibytes > 0)
             Console.Out.WriteLine($"disk: a typed service needs {machine.ResponseGibibytes} GiB if all members fill their response quota");
         if (machine.BackupResponseGibibytes > 0)
-            Console.Out.WriteLine($"disk: its backups then need {machine.BackupResponseGibibytes} GiB more");
+            Console.Out.WriteLine($"disk: its backups then need up to {machine.BackupResponseGibibytes} GiB more");
         if (machine.ResponseGibibytes > 0)
             Console.Out.WriteLine("disk: a chain with a smaller --response-quota needs less; see docs/operate/request-identifiers.md");
         if (machine.ArchiveVolume is null)

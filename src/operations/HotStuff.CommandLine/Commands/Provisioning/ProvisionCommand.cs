@@ -137,13 +137,14 @@ internal sealed class ProvisionCommand : HostCommand
         // only one replica, so that port is free.
         var ports = validator.Address.Ports;
         var signerPort = ports == PortPlan.Default.Of(0) ? DefaultSignerPort : ports.Command + 1;
-        var (archive, backups) = _history.Read(arguments);
+        var (archive, backups, keptBackups) = _history.Read(arguments);
         var latest = own?.Latest ?? EpochConfiguration.Of(genesis);
         return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers) ? signerPort : null, arguments.GetValue(_ipv6))
         {
             IsIndependent = own is not null,
             ArchiveVolume = archive,
             BackupVolume = backups,
+            KeptBackups = keptBackups,
             Epoch = own?.Epoch,
             Limits = latest.Limits,
             Program = ProgramOf(arguments),

@@ -42,8 +42,11 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public long ResponseGibibytes =>
         Program is not null && Limits.ResponseQuota is { } quota ? (2 * quota * (Limits.Authorities?.Keys.Length ?? 1)) >> 30 : 0;
 
-    /// <summary>The disk space for those quotas in a week of backups, and in the one that is being written.</summary>
-    public long BackupResponseGibibytes => BackupVolume is null ? 0 : 8 * ResponseGibibytes / 2;
+    /// <summary>
+    /// The disk space for those quotas in the kept backups, the next one, and its uncompressed download. A member chooses its results, and
+    /// random text shrinks by only about an eighth.
+    /// </summary>
+    public long BackupResponseGibibytes => BackupVolume is null ? 0 : ((7 * (KeptBackups + 1)) + 8) * ResponseGibibytes / 2 / 8;
 
     /// <summary>One of the <see cref="BuiltInMachines"/>; null for the default.</summary>
     public string? StateMachine { get; init; }
@@ -53,6 +56,8 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     /// <summary>Where the volume of the backups is mounted; null without daily backups.</summary>
     public string? BackupVolume { get; init; }
+
+    public int KeptBackups { get; init; } = BackupJob.DefaultKept;
 
     /// <summary>The port for the program's own web server in a pod: 5000, unless the replica or its signer uses that.</summary>
     public int WebPort => validator.Address.Ports is var ports

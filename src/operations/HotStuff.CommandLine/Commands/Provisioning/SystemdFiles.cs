@@ -188,7 +188,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
                 yield return $"\n  [ ! -e {machine.FolderOn(archive)}/.id ] || set -- \"$@\" --own {machine.FolderOn(archive)}";
             if (machine.BackupVolume is { } backups)
             {
-                yield return $"\n  newest=$(printf '%s\\n' {machine.FolderOn(backups)}/daily-*.backup | tail -n 1)";
+                yield return $"\n  newest=$({BackupJob.ListIn(machine.FolderOn(backups))} | tail -n 1)";
                 yield return "\n  [ ! -e \"$newest\" ] || set -- \"$@\" --own \"$newest\"";
             }
         }
