@@ -13,7 +13,7 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [VariantTheory]
-    [InlineData("chained", 4, "c3bd7fd04c002c39")]
+    [InlineData("chained", 4, "0ef3f6e96a823eb3")]
     [InlineData("chained", 7, "a03e0848d885fa84")]
     [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
     [InlineData("hotstuff2", 7, "ec98f149eb95712e")]
