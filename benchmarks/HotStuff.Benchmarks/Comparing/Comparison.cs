@@ -93,8 +93,8 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         _table.Add($"`SendAsync`, 512 in flight for {options.Sustain} s: commands/s", rate);
         _table.Add("memory of a replica after that load, MB", service.Servers.MaxResidentBytes / 1e6);
         // The JIT compiler optimizes the web server's code only under load.
-        await _loads.ThroughputAsync(service.WriteByHttpAsync, 64, TimeSpan.FromSeconds(12));
-        await _loads.ThroughputAsync(service.ReadByHttpAsync, 64, TimeSpan.FromSeconds(4));
+        await _loads.ThroughputAsync(service.WriteByHttpAsync, 64, TimeSpan.FromSeconds(30));
+        await _loads.ThroughputAsync(service.ReadByHttpAsync, 64, TimeSpan.FromSeconds(10));
         for (var round = 0; round < options.Rounds; round++)
         {
             foreach (var (name, unit, request, callers) in Throughputs)
@@ -120,10 +120,11 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         await _loads.ThroughputAsync(service.PayAsync, 64, TimeSpan.FromSeconds(options.Sustain));
         for (var round = 0; round < options.Rounds; round++)
         {
+            // A short round would miss the write batches of the state on disk.
             Add(
                 "Settlement with every safeguard, 64 connections",
                 "requests",
-                await _loads.CostAsync(service.Servers, service.PayAsync, 64),
+                await _loads.CostAsync(service.Servers, service.PayAsync, 64, TimeSpan.FromSeconds(20)),
                 etcd is null ? null : await _loads.CostAsync(etcd.Servers, etcd.WriteByHttpAsync, 64));
         }
     }

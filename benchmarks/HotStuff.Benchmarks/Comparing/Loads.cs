@@ -25,11 +25,11 @@ internal sealed class Loads(CancellationToken cancellation)
     }
 
     /// <summary>Requests per second, and the CPU time per request of the busiest server process, in microseconds.</summary>
-    public async Task<(double Rate, double Cpu)> CostAsync(Servers servers, Func<int, Task> request, int callers)
+    public async Task<(double Rate, double Cpu)> CostAsync(Servers servers, Func<int, Task> request, int callers, TimeSpan? duration = null)
     {
         await RunAsync(request, callers, WarmUp);
         var (before, started) = (servers.Cpu, Stopwatch.GetTimestamp());
-        var requests = (await RunAsync(request, callers, Measured)).Sum(ofCaller => ofCaller.Count);
+        var requests = (await RunAsync(request, callers, duration ?? Measured)).Sum(ofCaller => ofCaller.Count);
         var rate = requests / Stopwatch.GetElapsedTime(started).TotalSeconds;
         return (rate, servers.Cpu.Zip(before, (end, start) => end - start).Max().TotalMicroseconds / requests);
     }
