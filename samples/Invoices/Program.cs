@@ -5,7 +5,7 @@ using HotStuff.Typed;
 using Invoices;
 using PrivateValues;
 
-// Each member runs this program in its own folder: see docs/build/private-values.md.
+// Each member runs this program in its own folder: see README.md.
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 8 * SaltedValue.MaxValueBytes);

@@ -5,7 +5,7 @@ using HotStuff.Persistence;
 
 namespace Sharding;
 
-/// <summary>Moves the stopped bank from a database to the chain, or back. docs/build/akka-import.md shows how to run it.</summary>
+/// <summary>Moves the stopped bank from a database to the chain, or back. README.md shows how to run it.</summary>
 public static class MoveCommand
 {
     public static async Task<int> RunAsync(string direction, string genesis, Database? database, long? offset)

@@ -1,4 +1,4 @@
-// One node of a sharded Akka.NET application. docs/build/akka-persistence.md shows how to run it.
+// One node of a sharded Akka.NET application. README.md shows how to run it.
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
