@@ -137,7 +137,7 @@ services:
     ports: ["127.0.0.1:18083:8080", "127.0.0.1:19113:9110"]
     volumes: ["key-3:/keys", "data-3:/data"]
 
-  # Replaces another replica. See docs/start/compose.md, "Replace a replica".
+  # Replaces another replica. See README.md, "Replace a replica".
   replica-4:
     <<: *replica
     profiles: ["replacement"]
