@@ -180,17 +180,17 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [PlatformFact(Needs.Linux)]
-    public async Task The_backup_job_keeps_the_newest_copies_and_deletes_none_if_it_fails()
+    public async Task The_backup_job_keeps_its_new_copy_beside_ones_from_the_future_and_deletes_none_if_it_fails()
     {
         await ProvisionAsync("--backups", _directory.Path, "--keep-backups", "2");
         var folder = Directory.CreateDirectory(Path.Combine(_directory.Path, "r3")).FullName;
-        foreach (var name in (string[])["0.backup", "1.backup.gz", "10.backup.gz", "11.backup.gz.hotstuff.partial"])
+        foreach (var name in (string[])["0.backup", "3000.backup.gz", "4000.backup.gz", "5000.backup.gz.hotstuff.partial"])
             await File.WriteAllTextAsync(Path.Combine(folder, $"daily-{name}"), "");
 
         Assert.Equal((1, 4), (await RunJobAsync("false"), Directory.GetFiles(folder).Length));
         Assert.Equal(0, await RunJobAsync("[ $3 = --compress ]; touch $2"));
         Assert.Matches(
-            @"^daily-10.backup.gz \S+partial daily-\w+Z.backup.gz$",
+            @"^daily-\w+Z.backup.gz daily-4000.backup.gz \S+partial$",
             string.Join(' ', Directory.GetFiles(folder).Select(Path.GetFileName).Order(StringComparer.Ordinal)));
 
         async Task<int> RunJobAsync(string tool)

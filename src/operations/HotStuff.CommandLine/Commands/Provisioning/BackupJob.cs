@@ -24,9 +24,11 @@ internal static class BackupJob
             set -eu
             cd "$(dirname "$0")"
             mkdir -p {folder}
-            hotstuff backup "{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup.gz" --compress \
+            new="{folder}/daily-$(date -u +%Y%m%dT%H%M%SZ).backup.gz"
+            hotstuff backup "$new" --compress \
               {machine.ChainArguments(".")} --client-key {KeyFile} --from {machine.Validator.Replica.Index}
-            {ListIn(folder)} | head -n -{machine.KeptBackups} | xargs -r rm
+            # If the clock was ever wrong, the new backup may not sort last.
+            {ListIn(folder)} | grep -Fvx "$new" | head -n -{machine.KeptBackups - 1} | xargs -r rm
 
             """);
         return $"{key}";
