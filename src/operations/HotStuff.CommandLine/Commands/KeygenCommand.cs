@@ -110,7 +110,7 @@ internal sealed class KeygenCommand : HostCommand
             && genesis.Committee.Resilience == Consensus.Resilience.OneThird)
         {
             Console.Out.WriteLine(
-                $"with {replicas} replicas, certificates are costly: keep ed25519 up to about 64 replicas, and consider "
+                $"with {replicas} replicas, certificates are costly: keep ed25519 up to about 45 replicas, and consider "
                 + "HOTSTUFF_ED25519_VERIFIER=builtin; above that or on slow links, consider --signatures bls-multi. "
                 + "Both options are this project's own, unaudited code");
         }
