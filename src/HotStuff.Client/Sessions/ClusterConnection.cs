@@ -36,7 +36,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Addresses = new AddressResolver(options, Links);
         _epochTracker = new EpochTracker(_witnessed, Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
-        Subscriptions = new Subscriptions(options, Links);
+        Subscriptions = new Subscriptions(options, Links, Queries);
         _timer = new TickTimer(options.TimeProvider, options.ResendAfter, Tick);
         Commands = new CommandPipeline(options, Links, _heights, Queries, _timer);
         if (trusted.End is not null)

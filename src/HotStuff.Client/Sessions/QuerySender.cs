@@ -133,6 +133,14 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         needed => $"the request timed out before {needed} replicas reported the chain's height",
         CancellationToken.None);
 
+    /// <summary>Waits until all that f+1 replicas have sent so far has arrived, or until a timeout. Connections keep their order.</summary>
+    public Task DrainAsync(EpochLinks replicas)
+    {
+        var (request, wait) = (new StatusRequest { Id = NextId() }, new Wait(options.ResendAfter, options.OverallTimeout));
+        var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.OneHonest);
+        return AskAsync(collector, FrameType.StatusRequest, request.Id, request, wait, CancellationToken.None);
+    }
+
     public Task<IReadOnlyList<EpochProposed?>> ProposeAsync(
         EpochLinks replicas, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>A client's open subscriptions. Each expires by itself, so a reader that stops has nothing to release. Thread-safe.</summary>
-internal sealed class Subscriptions(ClientOptions options, LinkPool links)
+internal sealed class Subscriptions(ClientOptions options, LinkPool links, QuerySender queries)
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ulong, (Subscription Subscription, ITimer Expiry)> _open = [];
@@ -26,10 +26,12 @@ internal sealed class Subscriptions(ClientOptions options, LinkPool links)
         var request = new Subscribe { Id = id, Topic = UnsafeByteOperations.UnsafeWrap(topic), After = (ulong)after.Number };
         var subscription = new Subscription(replicas, request, client, options.Runtime);
         lock (_lock)
-            _open[id] = (subscription, options.TimeProvider.CreateTimer(_ => End(id), null, Frame.SubscriptionLifetime, TimeSpan.Zero));
+            _open[id] = (subscription, options.TimeProvider.CreateTimer(Expire, null, Frame.SubscriptionLifetime, TimeSpan.Zero));
         foreach (var link in replicas.All.Where(link => !Pushes(link) || !link.TrySend(FrameType.Subscribe, request)))
             subscription.Offer(link, signed: null);
         return subscription;
+
+        void Expire(object? state) => _ = ExpireAsync(id, replicas);
     }
 
     public void Pushed(ReplicaLink from, Push push)
@@ -60,6 +62,20 @@ internal sealed class Subscriptions(ClientOptions options, LinkPool links)
     }
 
     private static bool Pushes(ReplicaLink link) => link.Welcome is { PushesChanges: true };
+
+    /// <summary>Waits for the pages in transit, because the reader would request them again, and queue the copies behind them.</summary>
+    private async Task ExpireAsync(ulong id, EpochLinks replicas)
+    {
+        try
+        {
+            if (replicas.AreTransferring())
+                await queries.DrainAsync(replicas);
+        }
+        finally
+        {
+            End(id);
+        }
+    }
 
     private void End(ulong id)
     {

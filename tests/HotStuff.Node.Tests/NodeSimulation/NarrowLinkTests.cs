@@ -62,6 +62,29 @@ public sealed class NarrowLinkTests
     });
 
     [Fact]
+    public void Pages_that_take_longer_to_arrive_than_a_subscription_lasts_are_sent_once() => Run(async world =>
+    {
+        const int Values = 6;
+        var client = await FillAsync(world, values: 1);
+        var poller = new ChainPoller(client) { Topic = new ChangesQuery([], After: default, UpTo: 0).Write() };
+        poller.StartAt(world.Chain.Height);
+        for (var key = 0; key < Values; key++)
+            await client.SubmitAsync(KeyValueCommand.Put([(byte)key], new byte[Value]));
+        await SimulatedProcess.Current.Delay(TimeSpan.FromSeconds(1));
+        var (uplinks, received) = (Narrow(world, FiveMegabits / 8), 0);
+
+        while (received < Values)
+        {
+            var after = ChangePlace.EndOf(poller.UpTo);
+            var page = await poller.NextAsync(upTo => new ChangesQuery([], after, upTo.Number).Write(), hasMore: false, CancellationToken.None);
+            received += page.Length / Value;
+        }
+
+        await SimulatedProcess.Current.Delay(TimeSpan.FromSeconds(10));
+        Assert.InRange(uplinks.Max(uplink => uplink.SentBytes), Values * Value, (Values + 1) * Value);
+    });
+
+    [Fact]
     public void A_backup_gets_a_block_that_takes_longer_than_its_timeout() => Run(async world =>
     {
         const int Rate = FiveMegabits / 12;
