@@ -203,8 +203,10 @@ internal sealed class Recovery(
     private void ExtendToFloor(View floor, View current)
     {
         var highest = current.Plus(1);
+        // Only a salvage passes the floor of a restore, so empty blocks for it would never end.
+        var isReachable = floor < Salvage.FirstView || highest >= Salvage.FirstView;
         floor = floor < highest ? floor : highest;
-        if (floor > _floorOfPeers)
+        if (isReachable && floor > _floorOfPeers)
             _floorOfPeers = floor;
 
         // Persist before responding. The response promises that this replica no longer votes below the views of its certificates, and that

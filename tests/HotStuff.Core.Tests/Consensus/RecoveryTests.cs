@@ -208,6 +208,17 @@ public sealed class RecoveryTests
         Assert.Empty(Assert.IsType<Proposal>(Assert.Single(asked.OfType<Effect.Broadcast>()).Message).Block.Segments);
     }
 
+    [Fact]
+    public void An_idle_leader_proposes_nothing_for_a_restored_replica_whose_floor_only_a_salvage_can_pass()
+    {
+        var replica = _inputs.Started(1);
+
+        var asked = replica.Take(_inputs, new Inquiry(new ReplicaId(3), Number) { Floor = Salvage.FirstView });
+
+        Assert.Empty(asked.OfType<Effect.Broadcast>());
+        Assert.Contains(asked, effect => effect is Effect.Send { Message: Recollection });
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]
