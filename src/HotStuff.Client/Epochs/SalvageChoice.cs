@@ -96,7 +96,7 @@ internal static class SalvageChoice
 
     // A restore sets the floor far above the view, and a salvage that does not begin skips far beyond the floor. Votes that were lost
     // during a salvage set a floor near the view instead.
-    private static bool IsRestored(NodeStatus replica) => replica.Floor is { } floor && floor >= Salvage.FirstView
+    public static bool IsRestored(NodeStatus replica) => replica.Floor is { } floor && floor >= Salvage.FirstView
         && (replica.View < Salvage.FirstView || replica.View.Number - floor.Number > Salvage.Views / 2);
 
     private static long Reached(ChainStatus status) => ReportsOf(status)

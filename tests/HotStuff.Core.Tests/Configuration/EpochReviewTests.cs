@@ -118,6 +118,7 @@ public sealed class EpochReviewTests
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
             ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
             ("an old disk can bring them back", Next with { Salvage = SomeSalvage with { IsExact = true } }),
+            ("never start a disk", Next with { Salvage = SomeSalvage with { IsExact = true, Restores = new([Salvage.FirstView]) } }),
             ("revoked client keys", Next with { Salvage = SomeSalvage, Limits = Next.Limits with { Revoked = new([new(Alpha, null)]) } }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),
             ("may imitate another name", WithHost("b\u0435ta.example")),

@@ -8,7 +8,7 @@ internal static class EpochWarnings
 {
     public static IEnumerable<string> Of(EpochTerms current, EpochTerms next, OwnerNames names) =>
     [
-        .. OfHistory(current.Limits, next.Limits, next.Salvage),
+        .. OfHistory(current.Limits, next.Limits, next.Salvage), .. OfRestores(current, next.Salvage),
         .. OfLimits(current, next), .. OfAddresses(current, next, names), .. OfKeys(current, next, names), .. OfVotes(current, next, names),
         .. OfObservers(current.Observers, next, names),
         .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next, names),
@@ -66,6 +66,16 @@ internal static class EpochWarnings
             yield return $"replicas and clients up to version {tooOld} can no longer follow the chain, so upgrade the applications too";
         if (!after.Revoked.All.IsEmpty)
             yield return "the revoked client keys lose their rights, which cannot be undone";
+    }
+
+    private static IEnumerable<string> OfRestores(EpochTerms current, Salvage? salvage)
+    {
+        if (salvage is { IsExact: true, Restores.All.IsEmpty: false }
+            && salvage.NeedsIntactReplicas(Committee.Of(current.Protocol, current.Validators.Length)))
+        {
+            yield return "fewer than a quorum of replicas are restored, so old disks could begin this salvage a second time: "
+                + "once it has begun, never start a disk from before it";
+        }
     }
 
     private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)

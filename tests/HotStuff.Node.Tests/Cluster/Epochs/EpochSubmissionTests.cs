@@ -203,6 +203,24 @@ public sealed class EpochSubmissionTests
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
     }
 
+    [Theory]
+    [InlineData(0, "r1, r2, r3 did not report a restore")]
+    [InlineData(9, "r3 has later blocks than the backup: to keep those, stop it, and name its data directory as a copy")]
+    public async Task A_restore_that_too_few_replicas_can_start_is_rejected_with_advice_that_loses_no_block(int viewOfLast, string reason)
+    {
+        var last = Block.GenesisCertificate(Current.ChainId);
+        var intact = Report() with { Version = "0.5.0", HighestCertified = last };
+        var restored = intact with { Floor = Salvage.FirstView };
+        var reached = last with { Statement = last.Statement with { View = new View(viewOfLast) } };
+        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
+
+        _replicas.Status = new ChainStatus(
+            Current,
+            [restored, intact with { Replica = new(1) }, intact with { Replica = new(2) }, intact with { Replica = new(3), HighestCertified = reached }]);
+
+        Assert.StartsWith(reason, (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_salvage_of_an_earlier_restore_is_rejected_although_it_is_dated_after_the_last_one()
     {

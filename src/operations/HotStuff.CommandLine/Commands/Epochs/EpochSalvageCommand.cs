@@ -90,11 +90,10 @@ internal sealed class EpochSalvageCommand : FileCommand
         var decision = SalvageChoice.Decide(view, from, isExact, isExact ? SalvageChoice.ReportsOf(status) : replicas);
         var next = Save(arguments, file, status, decision, carried ?? Remembered(own, status));
         var absent = current.Committee.Members.Except(SalvageChoice.Followers(decision, status)).ToList();
-        if (isExact && absent.Count > 0)
-        {
-            var advice = absent.Count > current.Committee.MaxFaulty ? " Restore them with --lost-chain, start them, and draft again." : "";
-            Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.{advice}");
-        }
+        if (new EpochReadiness(status, next.Configuration).WhyNotRestored is { } ignoredBecause)
+            Console.Out.WriteLine($"warning: this draft cannot begin: {ignoredBecause}");
+        else if (isExact && absent.Count > 0)
+            Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");
 
         PrintDraft(file, next, from, isExact);
         return ExitCode.Ok;
