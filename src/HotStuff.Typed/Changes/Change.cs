@@ -52,6 +52,9 @@ public sealed class Change
     /// </summary>
     public bool IsHidden => Name == HiddenName;
 
+    /// <summary>Whether a <see cref="ChangeFilter"/> has hidden the change, or some of its rows.</summary>
+    internal bool IsFiltered { get; set; }
+
     /// <summary>Whether a timer ran the command. Always false in typed format 1.</summary>
     public bool IsFromTimer => Cause == ChangeCause.Timer;
 

@@ -107,7 +107,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
             Answer = reader.Take(hasDetails ? reader.Int32() : reader.Remaining).ToArray(),
         };
         if (hasDetails && ReadDetails(ref reader, change) == SomeRows)
-            change.Position = new ChangePosition(number, PartialHistoryOf(bytes));
+            (change.Position, change.IsFiltered) = (new ChangePosition(number, PartialHistoryOf(bytes)), true);
         return reader.Failed ? null : change;
     }
 
@@ -181,6 +181,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         Command = "null"u8.ToArray(),
         Answer = "null"u8.ToArray(),
         Rows = [],
+        IsFiltered = true,
     };
 
     private static void WriteSized(ref CanonicalWriter writer, ReadOnlySpan<byte> bytes)

@@ -98,9 +98,10 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
     /// <summary>The last write of each row; null if a change lacks its rows.</summary>
     private List<RowChange>? RowsOf(List<Change> changes)
     {
-        if (changes.Find(change => change.Rows is null) is { } large)
+        // A client with a filter is then denied the listing, so its copy never becomes stale in silence.
+        if (changes.Find(change => change.Rows is null || change.IsFiltered) is { } partial)
         {
-            _resetReason = $"the feed lacks the rows of change {large.Number} ({large.Name})";
+            _resetReason = $"the feed lacks the rows of change {partial.Number} ({partial.Name})";
             return null;
         }
 

@@ -178,6 +178,20 @@ public sealed class CopyTests
     }
 
     [Theory]
+    [InlineData('a')]
+    [InlineData('c')]
+    public async Task An_existing_copy_ends_when_a_new_filter_hides_a_change_or_some_of_its_rows(char letter)
+    {
+        await _writer.SendAsync(new Shelve(1, 1, 1));
+        await _copy.FollowAsync(_chain, update => update.IsConsistent);
+        await _writer.SendAsync(new Shelve(1, 1, 2, letter));
+
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => _copy.FollowAsync(_chain.As("alpha", "clerk"), _ => true));
+
+        Assert.Equal(ClientFailure.Denied, failure.Reason);
+    }
+
+    [Theory]
     [InlineData("guest", "")]
     [InlineData("tenant", "scope")]
     public async Task A_caller_that_is_denied_the_feed_is_denied_the_rows(string name, string scope)
