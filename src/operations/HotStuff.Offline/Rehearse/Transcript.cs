@@ -82,7 +82,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
 
         static string Difference(string old, string next) =>
             old == next
-                ? "the programs differ in their timers, or in rows beyond the first few"
+                ? "the programs differ in their timers, in the retention of responses, or in rows beyond the first few"
                 : $"the old program wrote {old}, and the new one wrote {next}";
     }
 
