@@ -59,7 +59,7 @@ internal sealed class RowPages(Declarations declarations, MachineState state, Un
         return [];
     }
 
-    /// <summary>Undoes the later changes for about a page at a time, so that the rest of the log is never sorted.</summary>
+    /// <summary>Undoes the later changes for about a page at a time, so that the rest of the table is never read.</summary>
     private IEnumerable<(byte[] Key, byte[] Row)> RowsAt(long change, byte[] first, byte[] limit)
     {
         while (IsBelow(first, limit))

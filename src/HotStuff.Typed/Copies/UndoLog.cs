@@ -9,13 +9,18 @@ internal sealed class UndoLog(MachineState state)
     /// <summary>The changes count too, so a subscriber has to read them long before the feed drops them.</summary>
     public const long MaxBytes = Journal.MaxBytes / 4;
 
-    private const int RowOverhead = 96;
+    private const int RowOverhead = 144;
     private const long KeptMilliseconds = 60_000;
 
-    private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((one, other) => one.AsSpan().SequenceCompareTo(other));
+    private static readonly Comparer<Overwritten> KeyOrder = Comparer<Overwritten>.Create((one, other) =>
+        one.Key.AsSpan().SequenceCompareTo(other.Key) is not 0 and var order ? order : one.Serial.CompareTo(other.Serial));
 
     // One item for each change, up to the state's last.
-    private readonly Queue<(List<(byte[] Key, byte[]? Row)> Rows, long Bytes)> _changes = [];
+    private readonly Queue<(List<Overwritten> Rows, long Bytes)> _changes = [];
+
+    // The same rows by key, so that a page of a long listing does not scan the whole log.
+    private readonly SortedSet<Overwritten> _byKey = new(KeyOrder);
+    private long _lastSerial;
     private long _bytes;
     private long _keptUntil;
     private bool _wasRead;
@@ -33,25 +38,31 @@ internal sealed class UndoLog(MachineState state)
             return;
         }
 
-        var (rows, bytes) = (new List<(byte[], byte[]?)>(), (long)changeBytes);
+        var (rows, bytes, serial) = (new List<Overwritten>(), (long)changeBytes, ++_lastSerial);
         using var written = state.Tables.OpenChanges();
         for (written?.Seek([1]); written is { IsValid: true } && bytes <= MaxBytes; written.Next())
         {
             var row = state.Store.Entries.TryGet(written.Key, out var before) ? before.ToArray() : null;
-            rows.Add((written.Key.ToArray(), row));
+            rows.Add(new Overwritten(written.Key.ToArray(), serial, row));
             // A listing steps over the new rows, so their size must be bounded too.
             bytes += RowOverhead + written.Key.Length + Math.Max(row?.Length ?? 0, written.IsRemoval ? 0 : written.Value.Length);
         }
 
         _changes.Enqueue((rows, bytes));
+        rows.ForEach(row => _byKey.Add(row));
         _bytes += bytes;
         while (_bytes > MaxBytes)
-            _bytes -= _changes.Dequeue().Bytes;
+        {
+            var oldest = _changes.Dequeue();
+            _byKey.ExceptWith(oldest.Rows);
+            _bytes -= oldest.Bytes;
+        }
     }
 
     public void Clear()
     {
         _changes.Clear();
+        _byKey.Clear();
         _bytes = 0;
     }
 
@@ -62,22 +73,17 @@ internal sealed class UndoLog(MachineState state)
         return change <= state.Clock.LastChange && change >= state.Clock.LastChange - _changes.Count;
     }
 
-    /// <summary>The entries in a range that were written since a change, as they were then. Null stands for an absent one.</summary>
-    public SortedDictionary<byte[], byte[]?> Since(long change, byte[] first, byte[] limit)
+    /// <summary>The entries in a range that were written since a change, in order, as they were then. Null means absent.</summary>
+    public IEnumerable<(byte[] Key, byte[]? Row)> Since(long change, byte[] first, byte[] limit)
     {
-        var earlier = new SortedDictionary<byte[], byte[]?>(KeyOrder);
-        var number = state.Clock.LastChange - _changes.Count;
-        foreach (var (rows, _) in _changes)
+        var (serial, previous) = (_lastSerial - (state.Clock.LastChange - change), (byte[]?)null);
+        foreach (var one in _byKey.GetViewBetween(new(first, Serial: 0, Row: null), new(limit, Serial: 0, Row: null)))
         {
-            if (++number <= change)
-                continue;
-            foreach (var (key, row) in rows)
-            {
-                if (key.AsSpan().SequenceCompareTo(first) >= 0 && key.AsSpan().SequenceCompareTo(limit) < 0)
-                    earlier.TryAdd(key, row);
-            }
+            if (one.Serial > serial && (previous is null || !one.Key.AsSpan().SequenceEqual(previous)))
+                yield return (previous = one.Key, one.Row);
         }
-
-        return earlier;
     }
+
+    /// <summary>A row as it was before a change. Serial numbers count the logged changes from 1.</summary>
+    private sealed record Overwritten(byte[] Key, long Serial, byte[]? Row);
 }
