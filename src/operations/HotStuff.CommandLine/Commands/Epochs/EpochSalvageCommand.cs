@@ -90,12 +90,11 @@ internal sealed class EpochSalvageCommand : FileCommand
         var decision = SalvageChoice.Decide(view, from, isExact, isExact ? SalvageChoice.ReportsOf(status) : replicas);
         var next = Save(arguments, file, status, decision, carried ?? Remembered(own, status));
         var absent = current.Committee.Members.Except(SalvageChoice.Followers(decision, status)).ToList();
-        if (new EpochReadiness(status, next.Configuration).WhyNotRestored is { } ignoredBecause)
-            Console.Out.WriteLine($"warning: this draft cannot begin: {ignoredBecause}");
-        else if (isExact && absent.Count > 0)
+        var obstacle = new EpochReadiness(status, next.Configuration).WhyNotRestored;
+        if (obstacle is null && isExact && absent.Count > 0)
             Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");
 
-        PrintDraft(file, next, from, isExact);
+        PrintDraft(file, next, from, isExact, obstacle);
         return ExitCode.Ok;
     }
 
@@ -125,14 +124,15 @@ internal sealed class EpochSalvageCommand : FileCommand
         return next;
     }
 
-    private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact)
+    private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact, string? obstacle)
     {
         Console.Out.WriteLine(
             $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number}"
             + $"{(isExact ? "" : " or above")}, digest {next.Digest}");
         Console.Out.WriteLine(
             (isExact ? "All later blocks" : "Later blocks that too few replicas still have")
-            + " are lost, even if clients received results for them. Have the epoch approved and submit it.");
+            + " are lost, even if clients received results for them."
+            + (obstacle is null ? " Have the epoch approved and submit it." : $"\nwarning: this draft cannot begin: {obstacle}"));
     }
 
     private static string Describe(NodeStatus replica, View view)
