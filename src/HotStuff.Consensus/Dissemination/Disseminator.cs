@@ -15,6 +15,9 @@ internal sealed class Disseminator
 
     private const int KeptTimeouts = 64;
 
+    // In batches. It limits the work for one acknowledgement.
+    private const int LongestTimedRun = 64;
+
     private readonly LaneContext _context;
     private readonly Committee _committee;
     private readonly Mempool _mempool;
@@ -112,12 +115,11 @@ internal sealed class Disseminator
                     _lanes.Remove(entry);
                 _mempool.Find(batch.Segment.Key)?.Disseminated ??= Now;
                 Watermarks.Renew();
-                if (batch.Segment.Encoded.Length >= ProvenSpeed.TimedBytes)
-                    Watermarks.Acknowledge(from);
+                Watermarks.Acknowledge(from, entry);
                 break;
             case LaneWatermarks marks:
                 Watermarks.Receive(position, marks);
-                TimeOwnLane();
+                TimeOwnLane(marks.Numbers.ElementAtOrDefault(_sender.Lane.Position));
                 break;
             case CompactProposal proposal:
                 _assembler.Receive(from, proposal);
@@ -188,14 +190,19 @@ internal sealed class Disseminator
         }
     }
 
-    private void TimeOwnLane()
+    /// <summary>Times each run of batches that ends with the one that a peer has just acknowledged, if a quorum has it.</summary>
+    private void TimeOwnLane(long last)
     {
         var lane = _sender.Lane;
-        if (lane.Bytes >= ProvenSpeed.TimedBytes && lane.Entries.GetValueOrDefault(Watermarks.Acknowledged(lane)) is { } entry
-            && entry.Segment.Encoded.Length is var bytes and >= ProvenSpeed.TimedBytes)
+        if (lane.Bytes < ProvenSpeed.TimedBytes || Watermarks.HoldersOf(lane, last) is var holders && holders < _committee.Quorum)
+            return;
+        // The holders include this replica, and faulty peers can acknowledge what they have not received.
+        var (copies, bytes) = (holders - _committee.OneHonest, 0.0);
+        for (var number = last; number > last - LongestTimedRun && lane.Entries.TryGetValue(number, out var first); number--)
         {
-            // Faulty peers can acknowledge what they have not received.
-            _context.Speed.AddTimed((double)bytes * (_committee.Quorum - _committee.OneHonest), entry.Arrived, Now);
+            bytes += first.Segment.Encoded.Length;
+            if (bytes >= ProvenSpeed.TimedBytes)
+                _context.Speed.AddTimed(bytes * copies, first.Arrived, Now);
         }
     }
 }

@@ -3,14 +3,14 @@ namespace HotStuff.Consensus;
 /// <summary>A lower bound on the speed of the links: what they have recently carried, and at least that of the narrowest link.</summary>
 /// <remarks>
 /// An idle link looks like a fast one until it is too late, so links count as narrow until there is proof. Commits prove little while CPU
-/// time limits them, so the time in which a quorum acknowledges a large batch counts too.
+/// time limits them, so the time in which a quorum acknowledges batches counts too.
 /// </remarks>
 internal sealed class ProvenSpeed
 {
     /// <summary>5 Mbit/s, in bytes per second.</summary>
     public const double Narrowest = 625_000;
 
-    /// <summary>The size from which batches are acknowledged and timed. The copies of a smaller one fit in a shaper's burst.</summary>
+    /// <summary>The bytes of a lane that are acknowledged and timed together. The copies of fewer fit in a shaper's burst.</summary>
     public const int TimedBytes = 24_000;
 
     // At this speed, the default of spread-above decides. It limits the harm of a wrong measurement.

@@ -12,6 +12,7 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ImmutableArray<long>[] _ofPeers = [.. Enumerable.Repeat(ImmutableArray<long>.Empty, lanes.All.Count)];
+    private readonly long[] _unacknowledged = new long[lanes.All.Count];
     private ReplicaId _leader;
     private TimeSpan _sentAt;
     private int _renewalsLeft;
@@ -41,9 +42,14 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         context.Send(_leader, marks);
     }
 
-    /// <summary>Sends the watermarks to a gateway, which learns the speed of its link from them.</summary>
-    public void Acknowledge(ReplicaId gateway)
+    /// <summary>Sends the watermarks to a gateway once its lane has brought enough bytes for it to time its link.</summary>
+    public void Acknowledge(ReplicaId gateway, LaneEntry entry)
     {
+        ref var bytes = ref _unacknowledged[entry.Lane.Position];
+        bytes += entry.Segment.Encoded.Length;
+        if (bytes < ProvenSpeed.TimedBytes)
+            return;
+        bytes = 0;
         if (context.Reads(gateway))
             context.Send(gateway, Own());
     }
@@ -52,17 +58,18 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     /// For each lane, the highest number that a quorum has received. It uses the watermarks of all peers, including those whose votes came
     /// too late for the QC, so f replicas that report low watermarks cannot stall a lane.
     /// </summary>
-    public long[] OfQuorum() => [.. lanes.All.Select(lane => OfQuorum(lane, withoutLanes: long.MaxValue))];
+    public long[] OfQuorum() => [.. lanes.All.Select(OfQuorum)];
 
-    /// <summary>The highest number that a quorum has acknowledged. Peers without lanes were sent nothing, so they do not count.</summary>
-    public long Acknowledged(Lane lane) => OfQuorum(lane, withoutLanes: 0);
+    /// <summary>How many members have a lane up to this number. Peers without lanes were sent nothing, so they do not count.</summary>
+    public int HoldersOf(Lane lane, long number) => OfMembers(lane, withoutLanes: 0).Count(last => last >= number);
 
-    private long OfQuorum(Lane lane, long withoutLanes) => context.Committee.Members
+    private long OfQuorum(Lane lane) =>
+        OfMembers(lane, withoutLanes: long.MaxValue).OrderDescending().ElementAt(context.Committee.Quorum - 1);
+
+    private IEnumerable<long> OfMembers(Lane lane, long withoutLanes) => context.Committee.Members
         .Select((member, at) => member == context.Self ? lane.Last
             : context.LinkTo(member) == PeerLanes.Whole ? withoutLanes
-            : _ofPeers[at].ElementAtOrDefault(lane.Position))
-        .OrderDescending()
-        .ElementAt(context.Committee.Quorum - 1);
+            : _ofPeers[at].ElementAtOrDefault(lane.Position));
 
     private LaneWatermarks Own() => new([.. lanes.All.Select(lane => lane.Last)]);
 

@@ -14,13 +14,13 @@ public class GoldenTraceTests
 
     [VariantTheory]
     [InlineData("chained", 4, "0ef3f6e96a823eb3")]
-    [InlineData("chained", 7, "a03e0848d885fa84")]
+    [InlineData("chained", 7, "22876bd243cdaee7")]
     [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
     [InlineData("hotstuff2", 7, "ec98f149eb95712e")]
     [InlineData("basic", 4, "aea62933267eaea8")]
-    [InlineData("basic", 7, "882f43f415944d8f")]
+    [InlineData("basic", 7, "98e645b89b176947")]
     [InlineData("fast", 4, "3c69dda2be34ecfb")]
-    [InlineData("fast", 7, "53ec8b56d94b62fb")]
+    [InlineData("fast", 7, "6a5d54e432b24a5c")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -96,13 +96,32 @@ public class NarrowLinkTests
         Assert.Equal(inLane, _replica.SentTo<LaneBatch>(3).Count);
     }
 
-    [Fact]
-    public void A_replica_acknowledges_only_the_large_batches_of_a_lane()
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_gateway_times_small_batches_together(int batches, bool staysInLane)
     {
-        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(3), new LaneBatch(1, SignedCommands(client: 1, first: 1))));
-        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(3), new LaneBatch(2, Large(client: 2))));
+        _replica.Submit(Large(client: 1));
+        _replica.Tick(4);
+        for (var client = 2; client < 2 + batches; client++)
+            _replica.Submit(ThirdOfTimed(client));
+        var marks = new LaneWatermarks([0, 0, _replica.SentTo<LaneBatch>(3)[^1].Number, 0]);
 
-        Assert.Equal(2, Assert.Single(_replica.SentTo<LaneWatermarks>(3)).Numbers[3]);
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(0), marks));
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(1), marks));
+        var next = Large(client: 9);
+        _replica.Submit(next);
+
+        Assert.Equal(staysInLane, _replica.SentTo<LaneBatch>(3)[^1].Segment == next);
+    }
+
+    [Fact]
+    public void A_replica_acknowledges_a_lane_whenever_it_has_brought_enough_to_time()
+    {
+        for (var number = 1; number <= 7; number++)
+            _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(3), new LaneBatch(number, ThirdOfTimed(number))));
+
+        Assert.Equal([3, 6], _replica.SentTo<LaneWatermarks>(3).Select(marks => marks.Numbers[3]));
     }
 
     [Fact]
@@ -191,4 +210,7 @@ public class NarrowLinkTests
     }
 
     private static CommandSegment Large(int client) => SignedCommands(client, first: 1, count: 4_000);
+
+    private static CommandSegment ThirdOfTimed(int client) =>
+        SignedCommands(client, first: 1, count: (int)(4_000 * 0.36 * ProvenSpeed.TimedBytes / Large(client).Encoded.Length));
 }
