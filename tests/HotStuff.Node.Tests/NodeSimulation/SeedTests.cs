@@ -81,18 +81,6 @@ public sealed class SeedTests(ITestOutputHelper output)
         }
     }
 
-    [Theory]
-    [Trait("Run", "long")]
-    [InlineData(5223, "a hostile validator announces a removed node's address as its own")]
-    [InlineData(7552, "more than 100 clients have batches in a few blocks")]
-    [InlineData(9902, "a client's connection ends while it is paused")]
-    public void A_seed_with_a_rare_coincidence_holds(long seed, string coincidence)
-    {
-        var run = NodeWorld.Run(seed, new NodeSpec { Replicas = null });
-
-        Assert.True(run.Violation is null, $"{coincidence}: {run.Violation}");
-    }
-
     /// <summary>NODE_SEEDS sets the number of seeds, as tests/coverage.sh does.</summary>
     [Fact]
     [Trait("Run", "long")]

@@ -30,7 +30,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     private const double PartOfDropped = 1 / 8.0;
     private const double UpdateInterval = 0.02;
     private const double MaxPause = 2;
-    private const int MaxAccounts = 8192;
+    internal const int MaxAccounts = 8192;
 
     private readonly Lock _lock = new();
     private readonly long _start = time.GetTimestamp();

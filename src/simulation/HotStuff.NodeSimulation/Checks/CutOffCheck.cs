@@ -16,9 +16,12 @@ internal static class CutOffCheck
         world.PeerTraffic.Rules.Add(message =>
         {
             if (message.Stream.Owner == process && !sender.IsByzantine && IsConfidential(message.Manifest)
-                && removed.Find(node => node.Machine == message.To) is { } recipient && !world.Accomplices.Contains(recipient.Address.Host))
+                && removed.Find(node => node.Machine == message.To) is { } recipient)
             {
-                world.Fail(Checks.CutOff, $"{sender.Id} sends {message.Manifest} to the removed {recipient.Id}");
+                if (world.Accomplices.Contains(recipient.Address.Host))
+                    world.Count("messages for a removed accomplice");
+                else
+                    world.Fail(Checks.CutOff, $"{sender.Id} sends {message.Manifest} to the removed {recipient.Id}");
             }
 
             return false;

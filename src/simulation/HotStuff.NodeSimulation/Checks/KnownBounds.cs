@@ -46,6 +46,13 @@ internal static class KnownBounds
             (32_768, ["DigestCache._young", "DigestCache._old"]),
             // The clients of six blocks, each with at most 512 batches.
             (6 * 512, ["PromptClients._recent"]),
+            // Members get an account beyond the limit.
+            (Accounts.MaxAccounts + ClientAuthorities.MaxKeys, ["Accounts._accounts"]),
+            // A session stays while it has a connection or a pending command.
+            (
+                settings.Gateway.MaxConnections + 64 + settings.Gateway.MaxPendingCommands,
+                ["Accounts.Sessions", "ConnectedClients._clients"]
+            ),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
             (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
             // The limit is in bytes, and the queued frames are batches and blocks.

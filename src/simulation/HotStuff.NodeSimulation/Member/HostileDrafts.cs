@@ -29,6 +29,10 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
             await SignNoticesAsync();
     });
 
+    /// <summary>Tells the replicas that the member's own replica is at this address.</summary>
+    public Task AnnounceAsync(ReplicaAddress address) => process.Run(async () => await HotStuffClient.ExchangeAddressesAsync(
+        world.OptionsOf(process), [Sign(node.Keys[^1], address, process.Time.GetUtcNow())], AnswerBound));
+
     /// <summary>If the owners approve an extreme limit, the chain must keep working, and they must be able to undo it.</summary>
     public async Task ProposeLimitsAsync()
     {
@@ -121,18 +125,18 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
         var addresses = new[] { Operator.AddressOf(Current.NextReplica), world.Nodes[Dice.Below(world.Plan.Replicas)].Address };
         var time = process.Time.GetUtcNow().AddYears(Dice.Pick([0, 10, 10]));
         // A false address cuts the member's own replica off, which would end most of its other tactics.
-        var notices = _guestKeys.TakeLast(2).Select(keys => Sign(keys, Dice.Chance(700) ? AddressOfGuest(0) : Dice.Pick(addresses)))
-            .Concat(node.Keys.Select(keys => Sign(keys, Dice.Chance(800) ? node.Address : Dice.Pick(addresses))));
+        var notices = _guestKeys.TakeLast(2).Select(keys => Sign(keys, Dice.Chance(700) ? AddressOfGuest(0) : Dice.Pick(addresses), time))
+            .Concat(node.Keys.Select(keys => Sign(keys, Dice.Chance(800) ? node.Address : Dice.Pick(addresses), time)));
         await HotStuffClient.ExchangeAddressesAsync(world.OptionsOf(process), [.. notices], AnswerBound);
+    }
 
-        AddressNotice Sign(ReplicaSigner keys, ReplicaAddress address)
-        {
-            world.Note($"the owner of {node.Id} signs that {keys.Replica} is at {address.Host} in {time.Year}");
-            world.Count("hostile notices");
-            if (keys.Replica == node.Id && address.Host != node.Address.Host)
-                world.Accomplices.Add(address.Host);
-            return AddressNotice.Create(keys, world.Genesis.ChainId, address, time);
-        }
+    private AddressNotice Sign(ReplicaSigner keys, ReplicaAddress address, DateTimeOffset time)
+    {
+        world.Note($"the owner of {node.Id} signs that {keys.Replica} is at {address.Host} in {time.Year}");
+        world.Count("hostile notices");
+        if (keys.Replica == node.Id && address.Host != node.Address.Host)
+            world.Accomplices.Add(address.Host);
+        return AddressNotice.Create(keys, world.Genesis.ChainId, address, time);
     }
 
     /// <summary>An address on the member's machine at which something accepts a replica's connections.</summary>

@@ -190,7 +190,11 @@ internal sealed record NodePlan
         Consensus = Defaults.Consensus with { MaxConnections = 48 + (4 * Replicas) },
         Bounds = Defaults.Bounds with { MempoolCommands = 2000 },
         // Each client process, including the auditor and the writer, may connect once for each owner.
-        Gateway = Defaults.Gateway with { MaxConnections = 24 + ((Clients + 2) * NamedAuthorities.Count), MaxPendingCommands = 400 },
+        Gateway = Defaults.Gateway with
+        {
+            MaxConnections = Math.Max(24, 2 * Clients) + ((Clients + 2) * NamedAuthorities.Count),
+            MaxPendingCommands = 400,
+        },
     };
 
     public override string ToString() =>
