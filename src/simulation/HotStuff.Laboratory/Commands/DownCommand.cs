@@ -16,8 +16,9 @@ internal sealed class DownCommand : HostCommand
     {
         var directory = new ClusterDirectory(arguments.GetRequiredValue(_directory));
         using var consortium = LocalConsortium.IsIn(directory) ? new LocalConsortium(directory) : null;
-        var stopped = await (consortium?.StopAsync() ?? LastingCluster.Open(directory).StopAsync());
-        var all = directory.LoadGenesis().Validators.Length;
+        using var cluster = new LastingCluster(directory, directory.LoadGenesis());
+        var stopped = await (consortium?.StopAsync() ?? cluster.StopAsync());
+        var all = cluster.Genesis.Validators.Length;
         Console.Out.WriteLine(stopped == 0 ? $"none of {all} replicas was running" : $"{stopped} of {all} replicas stopped");
         return ExitCode.Ok;
     }

@@ -41,6 +41,8 @@ internal sealed class UpCommand : HostCommand
             : StartBuiltInAsync(directory, arguments, cancellationToken);
     }
 
+    private static string StateOf(LastingProcess process) => process.IsNew ? "started" : "running";
+
     private async Task<int> StartProgramAsync(ClusterDirectory directory, ParseResult arguments, CancellationToken cancellationToken)
     {
         if (Array.Find<Option>([_cluster.Replicas, _machine, _cluster.Chain.Limits.Authorities, _epoch], arguments.IsGiven) is { } other)
@@ -58,7 +60,7 @@ internal sealed class UpCommand : HostCommand
         {
             var log = Path.Combine(arguments.GetRequiredValue(_directory), Path.GetRelativePath(directory.Root, owner.Folder.LogFile));
             var page = Pages.AddressOf(seat.Address, owner.Folder) is { } address ? $" page {address}," : "";
-            Console.Out.WriteLine($"{owner.Folder.Name.PadRight(width)} {(owner.IsNew ? "started" : "running")}, {owner.Summary}, "
+            Console.Out.WriteLine($"{owner.Folder.Name.PadRight(width)} {StateOf(owner.Supervisor)}, {owner.Summary}, "
                 + $"{seat.Replica} at {seat.Address.At(seat.Address.Ports.Client)},{page} log {log}");
         }
 
@@ -71,14 +73,14 @@ internal sealed class UpCommand : HostCommand
         if (arguments.IsGiven(_consortium.Owners))
             throw ProblemException.Usage("--owners is only for --program");
         CommonOptions.MakeDirectory(_directory.Name, directory.Root);
-        var cluster = directory.HasCluster
+        using var cluster = directory.HasCluster
             ? new LastingCluster(directory, Reopen(directory, arguments, directory.ConfigFile))
             : LastingCluster.Create(directory, _cluster.Read(arguments) with { Machine = arguments.GetValue(_machine) });
         cluster.EpochFile = arguments.GetValue(_epoch);
         // The replicas share this machine's CPUs.
         var bound = TimeSpan.FromSeconds(15 * Math.Max(4, cluster.Genesis.Committee.Size));
-        var (started, broken) = await cluster.StartAsync(bound, cancellationToken);
-        var (first, latest) = (cluster.Genesis.Committee, cluster.Latest.Committee);
+        await cluster.StartAsync(bound, cancellationToken);
+        var (first, latest, broken) = (cluster.Genesis.Committee, cluster.Latest.Committee, cluster.Broken);
         foreach (var left in first.Members.Except(latest.Members))
             Console.Out.WriteLine($"{left} has left the chain");
         foreach (var joined in latest.Members.Except(first.Members))
@@ -86,9 +88,9 @@ internal sealed class UpCommand : HostCommand
         foreach (var validator in cluster.Replicas.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))
         {
             var page = Pages.AreServed(directory) ? $" page {Pages.AddressOf(validator.Address, directory)}," : "";
-            var state = started.Contains(validator.Replica) ? "started" : "running";
+            var process = cluster.Processes[validator.Replica.Index];
             var (address, ports) = (validator.Address, validator.Address.Ports);
-            Console.Out.WriteLine($"{validator.Replica} {state}, pid {cluster.ProcessId(validator.Replica)}, "
+            Console.Out.WriteLine($"{validator.Replica} {StateOf(process)}, pid {process.Id}, "
                 + $"clients {address.At(ports.Client)}, operator commands {address.At(ports.Command)},{page} "
                 + $"log {directory.LogFile(validator.Replica)}");
         }

@@ -7,12 +7,15 @@ internal sealed class LocalConsortium : IDisposable
 {
     private const string ProgramFile = "program.path";
 
-    private readonly ClusterDirectory _directory;
+    private readonly LastingProcesses _supervisors;
 
     public LocalConsortium(ClusterDirectory directory)
     {
-        (_directory, Genesis) = (directory, directory.LoadGenesis());
-        Owners = [.. Genesis.Founders.Select(founder => new OwnerProcess(new OwnerFolder(Path.Combine(directory.Root, founder.Name))))];
+        // A consortium can be stopped although its program is gone.
+        var program = new Lazy<ServiceProgram>(() => new(File.ReadAllText(Path.Combine(directory.Root, ProgramFile))));
+        Genesis = directory.LoadGenesis();
+        Owners = [.. Genesis.Founders.Select(founder => new OwnerProcess(new(Path.Combine(directory.Root, founder.Name)), program))];
+        _supervisors = new(directory, [.. Owners.Select(owner => owner.Supervisor)]);
     }
 
     public Genesis Genesis { get; }
@@ -29,58 +32,31 @@ internal sealed class LocalConsortium : IDisposable
     /// <summary>
     /// Starts the stopped programs, and waits until they serve clients. If more than f fail, it stops those that it has started.
     /// </summary>
-    public async Task StartAsync(TimeSpan bound, CancellationToken cancellationToken)
+    public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) => _supervisors.StartAsync(async () =>
     {
-        await using var starting = LockStart();
-        var program = new ServiceProgram(await File.ReadAllTextAsync(Path.Combine(_directory.Root, ProgramFile), cancellationToken));
         var (polling, committee) = (new Polling(bound, cancellationToken), Genesis.Committee);
-        try
-        {
-            await WaitForHostsAsync();
-            await Readiness.WaitAsync(
-                Genesis, [.. committee.Members], id => Owners[id.Index].Check(program), bound, cancellationToken, committee.MaxFaulty);
-            // A program that was still stopping has been started again meanwhile.
-            await WaitForHostsAsync();
-        }
-        catch
-        {
-            await Task.WhenAll(Owners.Where(owner => owner.IsNew).Select(owner => owner.StopAsync()));
-            throw;
-        }
+        await WaitForHostsAsync(polling);
+        await Readiness.WaitAsync(
+            Genesis, [.. committee.Members], id => Owners[id.Index].Check(), bound, cancellationToken, committee.MaxFaulty);
+        // A program that was still stopping has been started again meanwhile.
+        await WaitForHostsAsync(polling);
+    });
 
-        async Task WaitForHostsAsync()
-        {
-            while (true)
-            {
-                var failures = Owners.Select(owner => owner.Check(program)).OfType<string>().ToList();
-                if (failures.Count > committee.MaxFaulty)
-                    throw new ProblemException(failures[0]);
-                if (Owners.FirstOrDefault(owner => owner is { Failure: null, Summary: null }) is not { Folder: var late })
-                    return;
-                await polling.PauseAsync($"the program of {late.Name} has not started", $" (log: {late.LogFile})");
-            }
-        }
-    }
+    /// <inheritdoc cref="LastingProcesses.StopAsync"/>
+    public Task<int> StopAsync() => _supervisors.StopAsync();
 
-    /// <summary>Stops all programs; returns how many were running.</summary>
-    public async Task<int> StopAsync() => (await Task.WhenAll(Owners.Select(owner => owner.StopAsync()))).Count(ran => ran);
+    public void Dispose() => _supervisors.Dispose();
 
-    public void Dispose()
+    private async Task WaitForHostsAsync(Polling polling)
     {
-        foreach (var owner in Owners)
-            owner.Dispose();
-    }
-
-    // A second start would overwrite the process ids of the first, whose programs could then not be stopped.
-    private FileStream LockStart()
-    {
-        try
+        while (true)
         {
-            return PrivateFiles.Open(Path.Combine(_directory.Root, "up.lock"), FileMode.OpenOrCreate, FileShare.None);
-        }
-        catch (IOException problem)
-        {
-            throw new ProblemException($"another up may be starting this chain: {problem.Message}", problem);
+            var failures = Owners.Select(owner => owner.Check()).OfType<string>().ToList();
+            if (failures.Count > Genesis.Committee.MaxFaulty)
+                throw new ProblemException(failures[0]);
+            if (Owners.FirstOrDefault(owner => owner is { Failure: null, Summary: null }) is not { Folder: var late })
+                return;
+            await polling.PauseAsync($"the program of {late.Name} has not started", $" (log: {late.LogFile})");
         }
     }
 }

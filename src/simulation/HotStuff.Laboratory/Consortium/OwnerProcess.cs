@@ -2,15 +2,12 @@ using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Starts and stops one owner's program, through a <see cref="SuperviseCommand"/>. Disposal leaves it running.</summary>
-internal sealed class OwnerProcess(OwnerFolder folder) : IDisposable
+/// <summary>One owner's program, which runs under a <see cref="SuperviseCommand"/>.</summary>
+internal sealed class OwnerProcess(OwnerFolder folder, Lazy<ServiceProgram> program)
 {
-    private Process? _supervisor;
-
     public OwnerFolder Folder => folder;
 
-    /// <summary>Whether this object has started the program.</summary>
-    public bool IsNew => _supervisor is not null;
+    public LastingProcess Supervisor => field ??= new(folder.PidFile, 2 * SuperviseCommand.StopBound, Start);
 
     /// <summary>Why the program that this object started has exited; null if it has not.</summary>
     public string? Failure { get; private set; }
@@ -19,46 +16,25 @@ internal sealed class OwnerProcess(OwnerFolder folder) : IDisposable
     public string? Summary { get; private set; }
 
     /// <summary>Starts the program if it is stopped, but only once. Returns the <see cref="Failure"/>.</summary>
-    public string? Check(ServiceProgram program)
+    public string? Check()
     {
-        if (_supervisor is null)
+        if (Supervisor.Check() is { } errors)
         {
-            using var running = PidFile.FindRunning(folder.PidFile);
-            _supervisor = running is null ? Start(program) : null;
-        }
-        else if (Failure is null && _supervisor.HasExited)
-        {
-            var reason = ReplicaProcess.WithoutProgram(_supervisor.StandardError.ReadToEnd().Trim());
-            Failure = $"{folder.Name}: {(reason.Length > 0 ? reason : "the program was stopped")} (log: {folder.LogFile})";
+            var reason = errors.Length > 0 ? ReplicaProcess.WithoutProgram(errors) : "the program was stopped";
+            Failure = $"{folder.Name}: {reason} (log: {folder.LogFile})";
         }
 
         Summary = Failure is null ? ReadSummary() : null;
         return Failure;
     }
 
-    /// <summary>Returns whether the program was running.</summary>
-    public async Task<bool> StopAsync()
-    {
-        using var supervisor = PidFile.FindRunning(folder.PidFile);
-        if (supervisor is null)
-            return false;
-        ProcessSignals.Terminate(supervisor);
-        await ProcessSignals.WaitOrKillAsync(supervisor, 2 * SuperviseCommand.StopBound);
-        File.Delete(folder.PidFile);
-        return true;
-    }
-
-    public void Dispose() => _supervisor?.Dispose();
-
-    private Process Start(ServiceProgram program)
+    private Process Start()
     {
         File.Delete(folder.StartedFile);
-        var info = Executable.StartInfo(["supervise", program.FullPath, folder.PidFile]);
+        var info = Executable.StartInfo(["supervise", program.Value.FullPath, folder.PidFile]);
         // On Windows, closing a console terminates its processes.
         info.CreateNoWindow = true;
-        var supervisor = Process.Start(info)!;
-        PidFile.Write(folder.PidFile, supervisor);
-        return supervisor;
+        return Process.Start(info)!;
     }
 
     private string? ReadSummary()

@@ -4,12 +4,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A cluster that outlives this process, tracked by pid files.</summary>
-internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis)
+/// <summary>The replicas of a built-in state machine on this machine. The processes outlive this one.</summary>
+internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis) : IDisposable
 {
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(15);
 
-    public ClusterDirectory Directory => directory;
+    private readonly Dictionary<ReplicaId, string> _broken = [];
 
     public Genesis Genesis => genesis;
 
@@ -23,6 +23,13 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     public IReadOnlyList<Validator> Replicas =>
         [.. genesis.Validators.Select(founder => genesis.Moves.Apply(Latest.Find(founder.Replica) ?? founder))];
 
+    /// <summary>In the order of the replicas.</summary>
+    public LastingProcesses Processes => field ??= new(
+        directory, [.. genesis.Committee.Members.Select(id => new LastingProcess(directory.PidFile(id), StopBound, () => Start(id)))]);
+
+    /// <summary>Why replicas did not start.</summary>
+    public IReadOnlyDictionary<ReplicaId, string> Broken => _broken;
+
     public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
     {
         // Check now, because the ports cannot be changed once the cluster exists.
@@ -31,146 +38,98 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         return new(directory, spec.CreateFiles(directory));
     }
 
-    public static LastingCluster Open(ClusterDirectory directory) => new(directory, directory.LoadGenesis());
-
     /// <summary>
     /// Starts stopped and stopping replicas, and waits for their client and operator ports. If more than f fail, it stops all replicas that
     /// it started.
     /// </summary>
-    /// <returns>The started replicas, and the exit reasons of failed ones.</returns>
-    public async Task<(IReadOnlyCollection<ReplicaId> Started, IReadOnlyDictionary<ReplicaId, string> Broken)> StartAsync(
-        TimeSpan bound, CancellationToken cancellationToken)
+    public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) => Processes.StartAsync(async () =>
     {
-        var missing = Genesis.Committee.Members.Where(id => ProcessId(id) is null).ToArray();
-        var (started, broken) = (new Dictionary<ReplicaId, Process>(), new Dictionary<ReplicaId, string>());
-        foreach (var id in missing)
+        var (committee, start) = (genesis.Committee, Stopwatch.GetTimestamp());
+        foreach (var id in committee.Members.Where(IsStopped))
         {
             var address = Replicas[id.Index].Address;
             if (PortProbe.Problem(address.Ports, id.ToString(), address.Host) is { } busy)
-                broken[id] = busy;
+                _broken[id] = busy;
         }
 
-        if (broken.Count > Genesis.Committee.MaxFaulty)
-            throw ProblemException.Usage(broken.Values.First());
-        var start = Stopwatch.GetTimestamp();
-        try
+        if (_broken.Count > committee.MaxFaulty)
+            throw ProblemException.Usage(_broken.Values.First());
+        foreach (var id in committee.Members)
+            Check(id);
+        do
+            Latest = await Readiness.WaitAsync(genesis, [.. committee.Members], Late, 2 * bound, cancellationToken, committee.MaxFaulty);
+        while (committee.Members.Any(id => IsExpected(id) && IsStopped(id)));
+
+        foreach (var id in _broken.Keys.Where(IsStopped))
+            File.Delete(directory.PidFile(id));
+        var running = Replicas.Where(validator => IsExpected(validator.Replica)).ToList();
+        if (Pages.AreServed(directory))
+            await Pages.WaitAsync(directory, running, Check, bound, cancellationToken);
+        foreach (var id in committee.Members.Where(id => Processes[id.Index].IsNew && IsExpected(id)))
         {
-            foreach (var id in missing.Except(broken.Keys))
-                started[id] = Start(id);
-            do
-            {
-                Latest = await Readiness.WaitAsync(
-                    Genesis, [.. Genesis.Committee.Members], Late, 2 * bound, cancellationToken, mayMiss: Genesis.Committee.MaxFaulty);
-            }
-            while (Genesis.Committee.Members.Any(id => IsExpected(id) && ProcessId(id) is null));
-
-            foreach (var id in broken.Keys.Where(id => ProcessId(id) is null))
-                File.Delete(Directory.PidFile(id));
-            var running = Replicas.Where(validator => IsExpected(validator.Replica)).ToList();
-            if (Pages.AreServed(Directory))
-                await Pages.WaitAsync(Directory, running, Problem, bound, cancellationToken);
-            foreach (var id in started.Keys.Where(IsExpected))
-                await Readiness.WaitForCommandsAsync(
-                    Directory.NodeSettings(id).Commands, Replicas[id.Index].Address.Ports, bound, cancellationToken);
+            await Readiness.WaitForCommandsAsync(
+                directory.NodeSettings(id).Commands, Replicas[id.Index].Address.Ports, bound, cancellationToken);
         }
-        catch
-        {
-            await Task.WhenAll(started.Keys.Select(StopOneAsync));
-            throw;
-        }
-        finally
-        {
-            foreach (var process in started.Values)
-                process.Dispose();
-        }
-
-        return (started.Keys, broken);
-
-        bool IsExpected(ReplicaId id) => !broken.ContainsKey(id) && Latest.Committee.Contains(id);
 
         // A late replica is reported as failed, but is left running like the others.
-        string? Late(ReplicaId id) => Problem(id) ?? (Stopwatch.GetElapsedTime(start) > bound
-            ? broken[id] = $"replica {id} is not ready after {bound.TotalSeconds:0} s (log: {Directory.LogFile(id)})"
+        string? Late(ReplicaId id) => Check(id) ?? (Stopwatch.GetElapsedTime(start) > bound
+            ? _broken[id] = $"replica {id} is not ready after {bound.TotalSeconds:0} s (log: {directory.LogFile(id)})"
             : null);
+    });
 
-        string? Problem(ReplicaId id)
-        {
-            if (broken.TryGetValue(id, out var known))
-                return known;
-            if (started.TryGetValue(id, out var process) && process.HasExited)
-                broken[id] = $"replica {id} stopped: {LastLine(id, process.StandardError)} (log: {Directory.LogFile(id)})";
-            else if (!started.ContainsKey(id) && ProcessId(id) is null)
-                started[id] = Start(id);
-            return broken.GetValueOrDefault(id);
-        }
-    }
-
-    /// <summary>Null if the replica is not running.</summary>
-    public int? ProcessId(ReplicaId id)
-    {
-        using var process = PidFile.FindRunning(Directory.PidFile(id));
-        return process?.Id;
-    }
-
-    /// <summary>Stops all replicas; returns how many were running.</summary>
+    /// <inheritdoc cref="LastingProcesses.StopAsync"/>
     public async Task<int> StopAsync()
     {
-        var stopped = await Task.WhenAll(Genesis.Committee.Members.Select(StopOneAsync));
-        return stopped.Count(ran => ran);
+        var stopped = await Processes.StopAsync();
+        if (genesis.Committee.Members.Where(IsKeyInUse).ToList() is not [var id, ..])
+            return stopped;
+        throw new ProblemException(
+            $"replica {id} is running, but {directory.PidFile(id)} does not name its process; "
+            + $"stop the process that the last 'ready' line in {directory.LogFile(id)} names");
+    }
+
+    public void Dispose() => Processes.Dispose();
+
+    private bool IsStopped(ReplicaId id) => Processes[id.Index].Id is null;
+
+    private bool IsExpected(ReplicaId id) => !_broken.ContainsKey(id) && Latest.Committee.Contains(id);
+
+    /// <summary>Starts the replica if it is stopped, but only once. Returns why it is broken.</summary>
+    private string? Check(ReplicaId id)
+    {
+        if (!_broken.ContainsKey(id) && Processes[id.Index].Check() is { } errors)
+        {
+            var lastLine = errors.Length > 0 ? errors.Split('\n')[^1].Trim() : "no output";
+            var reason = ReplicaProcess.WithoutProgram(lastLine).Replace($"replica {id} stopped: ", "", StringComparison.Ordinal);
+            _broken[id] = $"replica {id} stopped: {reason} (log: {directory.LogFile(id)})";
+        }
+
+        return _broken.GetValueOrDefault(id);
     }
 
     private Process Start(ReplicaId id)
     {
-        var info = Executable.StartInfo([.. Directory.NodeArguments(id), "--own-session"]);
+        var info = Executable.StartInfo([.. directory.NodeArguments(id), "--own-session"]);
         if (EpochFile is not null)
             info.Environment["HOTSTUFF__NEXT_EPOCH_FILE"] = Path.GetFullPath(EpochFile);
         // The Windows counterpart of --own-session: closing a console terminates its processes.
         info.CreateNoWindow = true;
-        var process = CpuAffinity.Start(info, id.Index, Genesis.Committee.Size)
+        return CpuAffinity.Start(info, id.Index, genesis.Committee.Size)
             ?? throw new ProblemException($"replica {id} could not be started");
-        PidFile.Write(Directory.PidFile(id), process);
-        return process;
-    }
-
-    private async Task<bool> StopOneAsync(ReplicaId id)
-    {
-        var path = Directory.PidFile(id);
-        using var process = PidFile.FindRunning(path);
-        if (process is not null)
-        {
-            ProcessSignals.Terminate(process);
-            await ProcessSignals.WaitOrKillAsync(process, StopBound);
-        }
-        else if (IsKeyInUse(id))
-        {
-            throw new ProblemException(
-                $"replica {id} is running, but {path} does not name its process; "
-                + $"stop the process that the last 'ready' line in {Directory.LogFile(id)} names");
-        }
-
-        File.Delete(path);
-        return process is not null;
     }
 
     private bool IsKeyInUse(ReplicaId id)
     {
-        if (!File.Exists(Directory.KeyFile(id)))
+        if (!File.Exists(directory.KeyFile(id)))
             return false;
         try
         {
-            KeyLock.Acquire(Directory.KeyFile(id)).Dispose();
+            KeyLock.Acquire(directory.KeyFile(id)).Dispose();
             return false;
         }
         catch (ConfigurationProblemException)
         {
             return true;
         }
-    }
-
-    private static string LastLine(ReplicaId id, StreamReader errors)
-    {
-        var lines = errors.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return ReplicaProcess.WithoutProgram(lines.LastOrDefault() ?? "no output")
-            .Replace($"replica {id} stopped: ", "", StringComparison.Ordinal);
     }
 }
