@@ -21,7 +21,7 @@ COPY --from=projects /source .
 # Build for one platform, to leave out the native libraries of the others.
 RUN dotnet restore src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS
 COPY . .
-# The build context has the commit id but no tags, so pass the version of a release: --build-arg MinVerVersionOverride=1.2.3
+# Gives the build another version than that of the sources.
 ARG MinVerVersionOverride
 RUN dotnet publish src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS -c Release --no-restore -o /app
 

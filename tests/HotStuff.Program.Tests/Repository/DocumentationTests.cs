@@ -21,6 +21,10 @@ public sealed partial class DocumentationTests
     }
 
     [Fact]
+    public void The_program_has_the_version_that_the_changelog_begins_with() =>
+        Assert.Equal(Checkout.Read("CHANGELOG.md").Split("\n## ")[1].Split('\n')[0].Trim(), ProgramVersion.Text.Split('+')[0]);
+
+    [Fact]
     public void Every_operator_command_can_be_given_and_is_documented()
     {
         var catalog = OperatorPalettes.Catalog;
