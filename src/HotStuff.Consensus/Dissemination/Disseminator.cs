@@ -190,14 +190,16 @@ internal sealed class Disseminator
         }
     }
 
-    /// <summary>Times each run of batches that ends with the one that a peer has just acknowledged, if a quorum has it.</summary>
-    private void TimeOwnLane(long last)
+    /// <summary>Times each run of batches that ends with the last one that both a quorum and the latest acknowledgement have.</summary>
+    private void TimeOwnLane(long acknowledged)
     {
         var lane = _sender.Lane;
-        if (lane.Bytes < ProvenSpeed.TimedBytes || Watermarks.HoldersOf(lane, last) is var holders && holders < _committee.Quorum)
+        if (lane.Bytes < ProvenSpeed.TimedBytes)
             return;
-        // The holders include this replica, and faulty peers can acknowledge what they have not received.
-        var (copies, bytes) = (holders - _committee.OneHonest, 0.0);
+        var marks = Watermarks.Acknowledged(lane);
+        var last = Math.Min(acknowledged, marks[_committee.Quorum - 1]);
+        // The marks include that of this replica, and faulty peers can acknowledge what they have not received.
+        var (copies, bytes) = (marks.Count(mark => mark >= last) - _committee.OneHonest, 0.0);
         for (var number = last; number > last - LongestTimedRun && lane.Entries.TryGetValue(number, out var first); number--)
         {
             bytes += first.Segment.Encoded.Length;

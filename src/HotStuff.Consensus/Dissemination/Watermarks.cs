@@ -60,8 +60,8 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     /// </summary>
     public long[] OfQuorum() => [.. lanes.All.Select(OfQuorum)];
 
-    /// <summary>How many members have a lane up to this number. Peers without lanes were sent nothing, so they do not count.</summary>
-    public int HoldersOf(Lane lane, long number) => OfMembers(lane, withoutLanes: 0).Count(last => last >= number);
+    /// <summary>The members' watermarks in a lane, highest first. Peers without lanes were sent nothing, so they have 0.</summary>
+    public long[] Acknowledged(Lane lane) => [.. OfMembers(lane, withoutLanes: 0).OrderDescending()];
 
     private long OfQuorum(Lane lane) =>
         OfMembers(lane, withoutLanes: long.MaxValue).OrderDescending().ElementAt(context.Committee.Quorum - 1);

@@ -97,18 +97,19 @@ public class NarrowLinkTests
     }
 
     [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
-    public void A_gateway_times_small_batches_together(int batches, bool staysInLane)
+    [InlineData(2, 0, true)]
+    [InlineData(3, 0, false)]
+    [InlineData(4, 1, false)]
+    public void A_gateway_times_small_batches_together(int batches, int lagOfFirstPeer, bool staysInLane)
     {
         _replica.Submit(Large(client: 1));
         _replica.Tick(4);
         for (var client = 2; client < 2 + batches; client++)
             _replica.Submit(ThirdOfTimed(client));
-        var marks = new LaneWatermarks([0, 0, _replica.SentTo<LaneBatch>(3)[^1].Number, 0]);
+        var last = _replica.SentTo<LaneBatch>(3)[^1].Number;
 
-        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(0), marks));
-        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(1), marks));
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(0), new LaneWatermarks([0, 0, last - lagOfFirstPeer, 0])));
+        _replica.Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(1), new LaneWatermarks([0, 0, last, 0])));
         var next = Large(client: 9);
         _replica.Submit(next);
 
