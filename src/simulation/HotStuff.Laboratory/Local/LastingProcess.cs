@@ -48,7 +48,9 @@ internal sealed class LastingProcess(string pidFile, TimeSpan stopBound, Func<Pr
             await ProcessSignals.WaitOrKillAsync(process, stopBound);
         }
 
-        File.Delete(pidFile);
+        // Its folder may be gone too.
+        if (File.Exists(pidFile))
+            File.Delete(pidFile);
         return process is not null;
     }
 

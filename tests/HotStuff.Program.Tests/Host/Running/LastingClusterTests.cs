@@ -21,6 +21,14 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
     }
 
     [Fact]
+    public async Task A_process_whose_folder_is_gone_counts_as_stopped()
+    {
+        using var process = new LastingProcess(cluster.File("gone/supervisor.pid"), TimeSpan.Zero, () => throw new InvalidOperationException());
+
+        Assert.False(await process.StopAsync());
+    }
+
+    [Fact]
     public async Task Down_reports_a_running_replica_that_it_cannot_identify()
     {
         (await cluster.UpAsync()).Succeeded();
