@@ -50,7 +50,7 @@ internal static class KnownBounds
             (Accounts.MaxAccounts + ClientAuthorities.MaxKeys, ["Accounts._accounts"]),
             // A session stays while it has a connection or a pending command.
             (
-                settings.Gateway.MaxConnections + 64 + settings.Gateway.MaxPendingCommands,
+                settings.Gateway.MaxConnections + 64 + (2 * settings.Gateway.MaxPendingCommands),
                 ["Accounts.Sessions", "ConnectedClients._clients"]
             ),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
