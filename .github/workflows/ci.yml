@@ -13,7 +13,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # Fetch all history, because the build derives its version from the last tag.
+          # The lifetime test builds a release from the history.
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
