@@ -5,10 +5,10 @@ internal sealed class LastingProcesses(ClusterDirectory directory, IReadOnlyList
 {
     public LastingProcess this[int index] => all[index];
 
-    /// <summary>Runs a start under the directory's lock. If it fails, the processes that it has started are stopped.</summary>
+    /// <summary>Runs a start, under a lock if any process is stopped. If it fails, the processes that it has started are stopped.</summary>
     public async Task StartAsync(Func<Task> start)
     {
-        await using var starting = Lock();
+        await using var starting = all.Any(process => process.Id is null) ? Lock() : null;
         try
         {
             await start();

@@ -21,6 +21,16 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
     }
 
     [Fact]
+    public async Task Up_beside_another_up_succeeds_if_all_replicas_run()
+    {
+        (await cluster.UpAsync()).Succeeded();
+
+        await using var held = new FileStream(cluster.File("up.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+
+        Assert.Contains("r3 running", (await cluster.UpAsync()).Succeeded(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_process_whose_folder_is_gone_counts_as_stopped()
     {
         using var process = new LastingProcess(cluster.File("gone/supervisor.pid"), TimeSpan.Zero, () => throw new InvalidOperationException());
