@@ -16,7 +16,7 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota, Resp
     // Removing a response reads it, and a caller can make many large ones expire together.
     private const int MaxForgottenBytes = 16 * 1024;
 
-    private static readonly byte[] End = [0, (byte)(OwnEntry.NamedResponse + 1)];
+    private readonly ExpiringResponses _expiring = new(store);
 
     public byte[]? Find(byte[] id, byte[] fingerprint)
     {
@@ -33,6 +33,7 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota, Resp
         quota.Add(charge, ref clock);
         store.Put(IndexKeyOf(id), OwnKeys.BytesOf(expiry));
         store.Put(OwnKeys.Of(OwnEntry.NamedResponse, expiry, id), ChargedEntry.Of(charge, command.Fingerprint, answer));
+        _expiring.NoteAdded(expiry);
         clock.NextNamedExpiry = Math.Min(clock.NextNamedExpiry, expiry);
     }
 
@@ -40,29 +41,20 @@ internal sealed class NamedResponses(EntryStore store, ResponseQuota quota, Resp
     {
         if (clock.NextNamedExpiry >= clock.Time)
             return;
-        foreach (var (key, charge) in NextExpired(ref clock))
+        for (var (count, bytes) = (0, 0); _expiring.First(clock) is { } first; count++)
         {
-            quota.Refund(charge, ref clock);
-            store.Delete(IndexKeyOf(OwnKeys.RestOf(key)));
-            store.Delete(key);
+            clock.NextNamedExpiry = first.Expiry;
+            if (first.Expiry >= clock.Time || count == MaxForgotten || bytes >= MaxForgottenBytes)
+                return;
+            quota.Refund(first.Charge, ref clock);
+            store.Delete(IndexKeyOf(OwnKeys.RestOf(first.Key)));
+            store.Delete(first.Key);
+            _expiring.NoteFirstDeleted();
+            bytes += first.Length;
         }
+
+        clock.NextNamedExpiry = Clock.Never;
     }
 
     private static byte[] IndexKeyOf(ReadOnlySpan<byte> id) => [0, (byte)OwnEntry.RequestId, .. id];
-
-    // Starting at the next expiry skips the tombstones of all earlier responses, even after a restart.
-    private List<(byte[] Key, byte[] Charge)> NextExpired(ref Clock clock)
-    {
-        var expired = new List<(byte[], byte[])>(MaxForgotten);
-        using var cursor = store.Entries.OpenCursor();
-        cursor.Seek(OwnKeys.Of(OwnEntry.NamedResponse, clock.NextNamedExpiry), End);
-        for (var bytes = 0; ; cursor.Next())
-        {
-            clock.NextNamedExpiry = cursor.IsValid ? OwnKeys.NumberOf(cursor.Key) : Clock.Never;
-            if (clock.NextNamedExpiry >= clock.Time || expired.Count == MaxForgotten || bytes >= MaxForgottenBytes)
-                return expired;
-            expired.Add((cursor.Key.ToArray(), ChargedEntry.ChargeOf(cursor.Value).ToArray()));
-            bytes += cursor.Value.Length;
-        }
-    }
 }

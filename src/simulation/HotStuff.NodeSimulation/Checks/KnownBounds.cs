@@ -2,6 +2,7 @@ using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
+using HotStuff.Typed;
 
 namespace HotStuff.NodeSimulation;
 
@@ -38,6 +39,7 @@ internal static class KnownBounds
             (ChangePusher.MaxSharedPages, ["ChangePusher._shared"]),
             // 64 MiB in chunks of 128 KiB.
             (512, ["KeyValueChanges._chunks"]),
+            (ExpiringResponses.MaxResponses, ["ExpiringResponses._ahead"]),
             (ChangedKeys.MaxBatches, ["ChangedKeys._runs"]),
             (settings.Gateway.MaxPendingCommands, ["GatewayClient.Pending", "Window.InFlight"]),
             // Abandoned batches stay until the queue has doubled.
