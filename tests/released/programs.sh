@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 
-[ $# -gt 0 ] || set -- beb443a c5f6b398 db3ea218 0b7eaef7 8885ab49
+[ $# -gt 0 ] || set -- beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e
 export DOTNET_CLI_UI_LANGUAGE=en NO_COLOR=1
 tool=src/HotStuff.Host/bin
 [ -x "$tool/Release/net10.0/hotstuff" ] || fail 'the program is not built (dotnet build -c Release)'

@@ -156,7 +156,7 @@ try_release() {
 }
 
 commits=("$@")
-[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7 8885ab49)
+[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e)
 for commit in "${commits[@]}"; do
   if [[ $commit == 3908e13* ]]; then try_first_release; else try_release "$commit"; fi
 done

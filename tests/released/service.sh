@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 source tests/released/build.sh
 
-commit=${1:-0b7eaef7}
+commit=${1:-30dda76e}
 port=${BASE_PORT:-23000}
 owners=(alpha beta delta gamma)
 files=$(mktemp -d)
