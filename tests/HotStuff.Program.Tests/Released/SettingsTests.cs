@@ -13,6 +13,7 @@ public sealed class SettingsTests
     [InlineData("hotstuff-format-4.conf")]
     [InlineData("hotstuff-format-5.conf")]
     [InlineData("hotstuff-format-6.conf")]
+    [InlineData("hotstuff-format-7.conf")]
     public void The_released_reference_is_still_a_valid_file(string name)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Released", "Lists", name);
