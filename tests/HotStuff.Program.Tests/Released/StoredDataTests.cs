@@ -131,6 +131,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     [InlineData(4, "restored", 2)]
     [InlineData(5, "restored", 2)]
     [InlineData(6, "restored", 2)]
+    [InlineData(7, "restored", 3)]
     public async Task A_key_value_chain_keeps_its_entries_executes_new_commands_and_refills_an_empty_replica(int format, string name, int onDisk)
     {
         _onDisk = onDisk;
@@ -151,6 +152,23 @@ public sealed class StoredDataTests : IAsyncLifetime
         Directory.Delete(directory.DataDirectory(replicas[3]), recursive: true);
         await StartAsync(directory, genesis, replicas[3]);
         await StateAsync(genesis, replicas);
+    }
+
+    // The counter changed after the last checkpoint. Replicas 0 and 1 learn that from their notes, and a quorum needs one of them.
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task The_next_checkpoint_of_a_state_on_disk_includes_the_changes_that_its_notes_list()
+    {
+        _onDisk = 2;
+        var directory = new ClusterDirectory(_files.Extract("format-7/restored"));
+        var genesis = Genesis.Load(directory.GenesisFile);
+        foreach (var validator in genesis.Validators)
+            await StartAsync(directory, genesis, validator.Replica);
+
+        var proven = await Tool.RunAsync(
+            2 * Bound, "kv", "get", "visits", "--raw", "--proof", _files.File("proof.json"), "--wait", "60", "--dir", directory.Root);
+
+        Assert.Equal("28", proven.Succeeded());
     }
 
     // Two actors persisted six events each, and tagged every second one. After three, "a" saved a snapshot and deleted its events.
@@ -252,6 +270,81 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Equal(
             [$"3 migration {RowsOf(chain).Single(lot => lot.Item == "clock").Id}"],
             unmigrated.Items.Select(row => $"{row["version"]} {row["failed"]} {row["key"]}"));
+    }
+
+    // After the last checkpoint, a copy stored its position. Then the lamp's price rose by 10 cents, and a rise by 11 exceeded the limit.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_chain_that_limits_table_operations_replays_to_the_same_rows_and_its_copy_continues(int onDisk)
+    {
+        _onDisk = onDisk;
+        var chain = _files.Extract("format-7/auctions-disk");
+        await using var client = await StartLimitedAsync(chain, minutesLater: 10);
+        var house = new TypedClient(client);
+        using var bound = new CancellationTokenSource(Bound);
+
+        await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);
+        var update = await house.CopyAsync(await File.ReadAllTextAsync($"{chain}/copy.position"), bound.Token).FirstAsync(bound.Token);
+        Assert.False(update.IsReset);
+        Assert.Contains(RowsOf(chain).Single(lot => lot.Item == "lamp"), update.Rows.Select(row => Parse<Lot>(Text(row.Row))));
+    }
+
+    // The clock's lot was opened in version 1, which keeps responses for a day, and the lamp's in version 2, which keeps them for an hour.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(50, "clock", "lamp")]
+    [InlineData(70, "clock")]
+    public async Task A_stored_response_keeps_the_retention_of_the_version_in_which_its_command_ran(int minutesLater, params string[] kept)
+    {
+        _onDisk = 1;
+        var chain = _files.Extract("format-7/auctions-disk");
+        await using var client = await StartLimitedAsync(chain, minutesLater);
+        var house = new TypedClient(client);
+
+        foreach (var lot in RowsOf(chain))
+        {
+            var retried = await house.SendAsync(new OpenLot(lot.Item, 100, 2_000_000_000), lot.Item);
+            Assert.Equal(kept.Contains(lot.Item, StringComparer.Ordinal), retried.Id == lot.Id);
+        }
+    }
+
+    // The replica was killed twice while a query hung. It has banned the query for the vase, and marked that for the rug as running.
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_replica_keeps_its_banned_read_and_bans_the_read_during_which_it_was_killed()
+    {
+        var chain = _files.Extract("format-7/auctions-disk");
+        await AssignBansToThisBuildAsync($"{chain}/data-0");
+        await using var client = await StartLimitedAsync(chain, minutesLater: 10);
+        var house = new TypedClient(client);
+
+        foreach (var item in (string[])["vase", "rug"])
+        {
+            var banned = await Assert.ThrowsAsync<RefusedException>(() => house.ReadAsync(new Appraise(item)));
+            Assert.Contains(ReadBans.Reason, banned.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(4, await house.ReadAsync(new Appraise("lamp")));
+    }
+
+    // Bans apply only to the build of the state machine that hung, so both files get the id of this assembly.
+    private static async Task AssignBansToThisBuildAsync(string data)
+    {
+        var (bans, running) = (await File.ReadAllTextAsync($"{data}/banned-reads"), await File.ReadAllBytesAsync($"{data}/running"));
+        var (stored, own) = (Parse<JsonElement>(bans).GetProperty("Program").GetGuid(), typeof(LimitedAuctionHouse).Module.ModuleVersionId);
+        own.ToByteArray().CopyTo(running, running.AsSpan().IndexOf(stored.ToByteArray()));
+        await File.WriteAllBytesAsync($"{data}/running", running);
+        await File.WriteAllTextAsync($"{data}/banned-reads", bans.Replace($"{stored}", $"{own}", StringComparison.Ordinal));
+    }
+
+    private async Task<HotStuffClient> StartLimitedAsync(string chain, int minutesLater)
+    {
+        var written = new DateTimeOffset(2027, 1, 3, 18, 27, 0, TimeSpan.Zero);
+        _runtime = new EarlierRuntime(written.AddMinutes(minutesLater));
+        var genesis = await StartTypedAsync(chain, () => new LimitedAuctionHouse());
+        return await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound }.On(_runtime));
     }
 
     private async Task<HotStuffClient> StartEventStoreAsync(int format)

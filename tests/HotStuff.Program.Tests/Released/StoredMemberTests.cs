@@ -5,11 +5,11 @@ using HotStuff.Signer;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and others with 0.4.0 and 0.5.0.</summary>
+/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and others with 0.4.0 to 0.6.0.</summary>
 /// <remarks>
 /// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire in December 2036.
-/// From data format 5, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>. In format 6, a salvage
-/// did that, and also revoked the client <c>stolen</c> of beta.
+/// In data formats 5 and 6, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>. In format 6, a
+/// salvage did that, and also revoked the client <c>stolen</c> of beta.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredMemberTests : IAsyncLifetime
@@ -26,6 +26,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task Member_files_assemble_to_the_same_validators_and_authorities(int format)
     {
         Extract(format);
@@ -43,6 +44,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file(int format)
     {
         Extract(format);
@@ -65,9 +67,11 @@ public sealed class StoredMemberTests : IAsyncLifetime
         Assert.Equal(new Epoch(1), signed.Record.LastVote?.Epoch);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(4)]
+    [InlineData(7)]
     [Trait("Run", "long")]
-    public Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations() => StartAndCheckRightsAsync(format: 4);
+    public Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations(int format) => StartAndCheckRightsAsync(format);
 
     // The draft was pending when the chain stopped, with the approvals of alpha and beta.
     [Theory]
