@@ -54,9 +54,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             return Refuse(Refused.Types.Reason.TooManyConnections, ClientDisconnect.TooManyConnections, text);
         }
 
-        IsWelcome = true;
-        SendWelcome(hello);
-        return null;
+        IsWelcome = TrySendWelcome(hello);
+        return IsWelcome ? null : Refuse(Refused.Types.Reason.Unknown, ClientDisconnect.Closed, RefusalTexts.NoSigner);
     }
 
     /// <summary>Checks that the client has the key of the session. Returns the reason to end the connection, or null.</summary>
@@ -89,7 +88,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         return null;
     }
 
-    private void SendWelcome(HotStuff.ClientProtocol.Hello hello)
+    /// <summary>Returns false if the signer is unavailable.</summary>
+    private bool TrySendWelcome(HotStuff.ClientProtocol.Hello hello)
     {
         var committee = options.Epochs?.Current.Committee ?? options.Committee;
         outbox.SetFirstEpoch(committee, hello.FollowsEpochs);
@@ -116,8 +116,11 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         _nonce = welcome.Nonce;
         MarksReceipts = hello.MarksReceipts && welcome.ExchangesKeys;
 
-        outbox.TrySendSigned(FrameType.Welcome, welcome);
+        if (options.Clients.TrySign(options, outbox.ClientNonce, FrameType.Welcome, welcome) is not { } signed)
+            return false;
+        outbox.TrySend(signed.Type, signed.Message);
         outbox.SendsHeartbeats = welcome.SendsHeartbeats;
+        return true;
     }
 
     private ClientDisconnect Refuse(Refused.Types.Reason reason, ClientDisconnect disconnect, string text)
