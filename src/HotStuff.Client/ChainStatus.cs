@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.ComponentModel;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
@@ -48,6 +49,9 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 
     /// <summary>The validators, at the addresses where they were found.</summary>
     internal IReadOnlyList<Validator> Located => [.. Configuration.Validators.Select(Locate)];
+
+    /// <summary>Why validators are not connected, where that is known. Only for display.</summary>
+    internal IReadOnlyDictionary<ReplicaId, LinkFailure?> LinkFailures { get; init; } = ReadOnlyDictionary<ReplicaId, LinkFailure?>.Empty;
 
     /// <summary>The observers, if <see cref="ClientOptions.AsksObservers"/> is set. Their statuses are only for display.</summary>
     internal IReadOnlyList<Follower> Observers { get; init; } = [];

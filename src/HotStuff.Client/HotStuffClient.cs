@@ -160,6 +160,7 @@ public sealed class HotStuffClient : IHotStuffClient
                 Addresses = connection.Addresses,
                 IsWitnessed = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs) >= replicas.Committee.OneHonest,
                 IsQuorumAbsent = SlowReplicas.IsQuorumAbsent(replicas),
+                LinkFailures = replicas.All.Where(link => !link.IsUp).ToDictionary(link => link.Replica, link => link.LastFailure),
                 Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 WithoutEpochs = [.. replicas.All.Where(link => options.Sessions.LacksEpochs(link.Welcome)).Select(link => link.Replica)],

@@ -95,6 +95,9 @@ internal sealed class ReplicaLink(
     /// <summary>Why the link is down.</summary>
     public string Problem { get; private set; } = "not tried yet";
 
+    /// <summary>Null until an attempt has ended. Unlike <see cref="Refusal"/>, it is kept during the next attempt.</summary>
+    public LinkFailure? LastFailure { get; private set; }
+
     /// <summary>Whether the network reported that the last attempt failed, as it does for a closed port or an unknown host.</summary>
     public bool IsAbsent { get; private set; }
 
@@ -157,7 +160,8 @@ internal sealed class ReplicaLink(
             var start = _time.GetTimestamp();
             var wasTlsRequired = _dialer.IsTlsRequired;
             var attempts = _attempts;
-            Problem = await ConnectAndReadAsync(attempts.Moved.Token, cancellation);
+            (Problem, var isNetworkError) = await ConnectAndReadAsync(attempts.Moved.Token, cancellation);
+            LastFailure = new LinkFailure(isNetworkError ? Problem : null, Refusal);
             if (_dialer.IsTlsRequired != wasTlsRequired)
                 continue;
             handler.LinkDown(this);
@@ -172,7 +176,7 @@ internal sealed class ReplicaLink(
         }
     }
 
-    private async Task<string> ConnectAndReadAsync(CancellationToken moved, CancellationToken cancellation)
+    private async Task<(string Problem, bool IsNetworkError)> ConnectAndReadAsync(CancellationToken moved, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var handshake = new CancellationTokenSource(HandshakeTimeout, _time);
@@ -196,7 +200,7 @@ internal sealed class ReplicaLink(
                 hello.MarksReceipts = true;
                 hello.KnownEpochs = (ulong)handler.Epochs.Latest.Epoch.Number + 1;
                 sender.TrySend(FrameType.Hello, hello);
-                return await ReadAsync(connection, sender, handshaking.Token, cancellation);
+                return (await ReadAsync(connection, sender, handshaking.Token, cancellation), false);
             }
             finally
             {
@@ -209,11 +213,11 @@ internal sealed class ReplicaLink(
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
             IsAbsent = e is SocketException;
-            return e.Message;
+            return (e.Message, IsAbsent);
         }
         catch (OperationCanceledException e)
         {
-            return cancellation.IsCancellationRequested ? "closed" : TcpDialer.WhyNot(e);
+            return (cancellation.IsCancellationRequested ? "closed" : TcpDialer.WhyNot(e), e is LookupPendingException);
         }
         finally
         {

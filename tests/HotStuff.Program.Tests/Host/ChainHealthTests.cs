@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Client.Sessions;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -28,9 +29,49 @@ public sealed class ChainHealthTests
     {
         var health = Of(Good, Good, Good, null);
 
-        Assert.Equal(["Degraded: 3 of 4 replicas are ready, and a commit needs 3.", "  r3 (gamma): no answer"], health.Lines());
+        Assert.Equal(
+            ["Degraded: 3 of 4 replicas are ready, and a commit needs 3.", "  r3 (gamma): no answer; check the process, its log and the network"],
+            health.Lines());
         Assert.Equal("1 of 4 replicas do not answer", health.Failure());
         Assert.Equal(["Healthy: 4 of 4 replicas are ready, and a commit needs 3."], Of(Good, Good, Good, Good).Lines());
+    }
+
+    [Theory]
+    [InlineData((int)Refused.Types.Reason.WrongChain, "run this", "compare the genesis files")]
+    [InlineData((int)Refused.Types.Reason.TooManyConnections, "run this", "hotstuff.gateway.max-connections")]
+    [InlineData((int)Refused.Types.Reason.Unknown, "this replica is waiting for its signer", "waiting for the signer; start it")]
+    [InlineData((int)Refused.Types.Reason.Unknown, "run this", "no answer; check")]
+    public void A_rejected_connection_is_explained_but_never_in_the_words_of_the_replica(int reason, string text, string expected)
+    {
+        var failure = new LinkFailure(Refusal: new Refused { Reason = (Refused.Types.Reason)reason, Text = text });
+        var chain = Of(Good, Good, Good, null).Chain with { LinkFailures = new Dictionary<ReplicaId, LinkFailure?> { [new(3)] = failure } };
+
+        var line = new ChainHealth(chain, Names).Lines().Last();
+
+        Assert.Contains(expected, line, StringComparison.Ordinal);
+        Assert.DoesNotContain(text, line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData((int)Paused, "hotstuff resume")]
+    [InlineData((int)WrongClock, "either side may be wrong, so synchronize all clocks")]
+    [InlineData((int)Recovering, "start all replicas")]
+    [InlineData((int)LostVotes, "see \"Power failure\"")]
+    [InlineData((int)InSalvage, "see \"Salvage a halted chain\"")]
+    public void A_halt_is_reported_with_the_next_step(int condition, string step)
+    {
+        var health = Of(Good, Good, Says((ReplicaCondition)condition), Says((ReplicaCondition)condition));
+
+        Assert.Contains(step, $"{health.Lines().Last()} {health.Failure()}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Missing_connections_are_blamed_on_the_network_only_if_a_quorum_runs()
+    {
+        var (few, none) = (new StatusReply(Says(TooFewPeers)) { PeersProven = 1 }, new StatusReply(Says(TooFewPeers)) { PeersProven = 0 });
+
+        Assert.Matches(@"^  r3 \(gamma\): connected to too few replicas \(0 of 3\); .*firewalls", Of(few, few, null, none).Lines().Last());
+        Assert.Contains("  r0, r1: connected to too few replicas", Of(few, few, null, null).Lines());
     }
 
     [Fact]

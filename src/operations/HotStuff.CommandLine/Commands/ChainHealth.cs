@@ -117,15 +117,24 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     }
 
     // A salvage can lose commands, so liars must not be able to recommend one.
-    private string Advice() => _faults.Count(fault => fault.Condition == AwaitsSalvage) >= _committee.OneHonest
-        ? "\"Restore a lost chain\" in docs/operate/backup.md"
-        : _faults.Count(fault => fault.Condition == Hung) >= _committee.OneHonest ? NamedRequest.Manual
+    private string Advice() => IsConfirmed(AwaitsSalvage) ? "\"Restore a lost chain\" in docs/operate/backup.md"
+        : IsConfirmed(Hung) ? NamedRequest.Manual
+        : IsConfirmed(InSalvage) ? "\"Salvage a halted chain\" in docs/operate/troubleshooting.md"
+        : IsConfirmed(LostVotes) ? "\"Power failure\" in docs/operate/troubleshooting.md"
         : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
 
+    private bool IsConfirmed(ReplicaCondition condition) => _faults.Count(fault => fault.Condition == condition) >= _committee.OneHonest;
+
     private string Describe(ReplicaId replica, ReplicaCondition condition) =>
-        condition == Hung && chain.Replicas.FirstOrDefault(one => one?.Replica == replica)?.Hung is { } request
-            ? $"{request} does not return"
-            : Describe(condition);
+        (condition, chain.Replicas.FirstOrDefault(one => one?.Replica == replica)) switch
+        {
+            (NoAnswer, null) => FaultWords.Of(chain.LinkFailures.GetValueOrDefault(replica)),
+            (Hung, { Hung: { } request }) => $"{request} does not return",
+            // A quorum runs, so the network is at fault. The count singles out a replica that is cut off.
+            (TooFewPeers, { } status) when chain.Replicas.Count(one => one is not null) >= _committee.Quorum =>
+                $"{FaultWords.Of(condition)} ({status.PeersProven} of {_committee.Size - 1}); {FaultWords.CheckPeers}",
+            _ => FaultWords.Of(condition),
+        };
 
     private static ReplicaCondition Observe(NodeStatus? status, ChainStatus now, ChainStatus? earlier)
     {
@@ -140,26 +149,4 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         bool HasWork(NodeStatus? one) =>
             one is not null && (one.PendingCommands > 0 || one.Committed > one.Executed || one.Epoch > now.Configuration.Epoch);
     }
-
-    private static string Describe(ReplicaCondition condition) => condition switch
-    {
-        NoAnswer => "no answer",
-        Starting => "starting",
-        Stopping => "stopping",
-        Paused => "paused by an operator",
-        NoSigner => "waiting for the signer",
-        Diverged => "results or state differ from those of other replicas",
-        NotInEpoch => "not in the current epoch",
-        TooFewPeers => "connected to too few replicas",
-        SilentPeers => "too many of the connected replicas are silent",
-        Recovering => "recovering earlier signatures from the other replicas",
-        AwaitsSalvage => "restored, and waiting for the owners to approve a salvage",
-        LostVotes => "lost votes, and waiting for the others to make progress",
-        WrongClock => "the clock differs from those of the others",
-        Behind => "catching up",
-        Stalled => "commands are waiting, and nothing is committed",
-        InSalvage => "following a salvage, and ordering no commands until its epoch begins",
-        NoProgress => "work is waiting, and none was executed during this check",
-        _ => "not ready",
-    };
 }

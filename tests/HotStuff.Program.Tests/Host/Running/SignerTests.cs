@@ -42,6 +42,8 @@ public sealed class SignerTests : IAsyncLifetime
 
         Kill(_signers, 1);
         await CountAsync(2);
+        var status = await Tool.RunAsync("status", "--genesis", GenesisFile);
+        Assert.Contains("r1: waiting for the signer; start it", status.Output, StringComparison.Ordinal);
         StartSigner(1);
         Kill(_nodes, 2);
         await CountAsync(3);
