@@ -34,6 +34,9 @@ internal static partial class ReplicaMessages
     [LoggerMessage(8, LogLevel.Critical, "replica {Replica} stopped, and the host with it: {Reason}")]
     public static partial void Failed(this ILogger log, string replica, string reason);
 
+    [LoggerMessage(60, LogLevel.Error, "replica {Replica} stopped: {Reason}")]
+    public static partial void HasFailed(this ILogger log, string replica, string reason);
+
     [LoggerMessage(9, LogLevel.Critical, "cannot start: {Reason}")]
     public static partial void CannotStart(this ILogger log, string reason);
 

@@ -14,6 +14,9 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
 
     public ReplicaNode Node => node;
 
+    /// <summary>The replica with its member, such as <c>r3 (gamma)</c>.</summary>
+    public string Label => ((IOperatedNode)node).Owners.Label(node.Self);
+
     /// <summary>Null without an HTTP port.</summary>
     public Web.NodeMetrics? Metrics => services.Metrics;
 

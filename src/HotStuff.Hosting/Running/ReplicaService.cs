@@ -31,6 +31,7 @@ internal sealed class ReplicaService(
     private ReplicaIdentity? _identity;
     private HostedReplica? _replica;
     private ReplicaMetrics? _metrics;
+    private string? _failureReason;
     private volatile NodeObserver? _observer;
     private volatile bool _isStopping;
 
@@ -147,6 +148,9 @@ internal sealed class ReplicaService(
         if (_replica is not { Node.WhenStopped.IsCompleted: false })
             Interlocked.Exchange(ref _identity, null)?.Dispose();
         _hangup?.Dispose();
+        // Repeat the reason at the end of the log, because the host's shutdown and its failed requests have buried it.
+        if (Interlocked.Exchange(ref _failureReason, null) is { } reason)
+            _log.HasFailed(_replica!.Label, reason);
     }
 
     /// <inheritdoc/>
@@ -167,7 +171,7 @@ internal sealed class ReplicaService(
             return;
         if (exit.Failure is { } reason)
         {
-            _log.Failed(node.Self.ToString(), PlainText.Of(reason));
+            _log.Failed(node.Self.ToString(), _failureReason = PlainText.Of(reason));
             if (SetsExitCode)
                 Environment.ExitCode = ExitCodeOfFailure;
         }

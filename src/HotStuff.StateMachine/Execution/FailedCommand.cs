@@ -17,6 +17,7 @@ internal static class FailedCommand
         ? $"Apply threw {exception.GetType().Name} at {place}: "
             + $"{exception.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.')}. Nothing is lost, but every restart executes "
             + "the command again. If all replicas stopped there, install a binary on all of them that returns an error for this command; "
-            + "otherwise compare this replica's binary and machine with the others"
+            + "otherwise compare this replica's binary and machine with the others. "
+            + "See \"The state machine throws\" in docs/operate/troubleshooting.md"
         : null;
 }

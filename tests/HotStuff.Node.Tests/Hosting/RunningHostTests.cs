@@ -80,10 +80,12 @@ public sealed class RunningHostTests : IDisposable
         var exitCode = Environment.ExitCode;
         Environment.ExitCode = before;
         Assert.Equal(1, exitCode);
-        var lines = host.Services.GetRequiredService<LogLines>().All;
+        var log = host.Services.GetRequiredService<LogLines>();
+        var lines = log.All;
         Assert.Contains(Counter.Complaint, Assert.Single(lines, line => line.Level == LogLevel.Critical).Text, StringComparison.Ordinal);
         Assert.Contains(lines, line => line.Exception?.ToString().Contains(Counter.Complaint, StringComparison.Ordinal) == true);
         host.Dispose();
+        Assert.Matches("^replica r0 stopped: executor stopped: .*See \"The state machine throws\"", log.All.Last(line => line.Level > LogLevel.Debug).Text);
         await Assert.ThrowsAsync<HotStuffClientException>(() => cursed.WaitAsync(TestChain.Bound));
     }
 

@@ -107,7 +107,7 @@ internal sealed class NodeCommand : HostCommand
         if (stopped.IsCompleted)
         {
             return (await stopped).Failure is { } reason
-                ? throw new ProblemException($"replica {identity.Replica} stopped: {reason}")
+                ? throw new ProblemException($"replica {replica.Label} stopped: {reason}")
                 : ExitCode.Ok;
         }
 

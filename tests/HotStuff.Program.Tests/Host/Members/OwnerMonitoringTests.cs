@@ -40,6 +40,19 @@ public sealed class OwnerMonitoringTests : IAsyncLifetime, IDisposable
     public void Dispose() => _owners.Dispose();
 
     [Fact]
+    public async Task The_last_line_of_a_node_that_fails_names_its_member_the_cause_and_the_next_step()
+    {
+        (await _owners.CheckAsync("gamma")).Succeeded();
+        var (key, data, archive) = (_owners.FileOf("gamma", "replica-3.key"), _owners.FileOf("gamma", "data"), _owners.FileOf("gamma", "archive"));
+        var node = HotStuffProcess.RunAsync("node", "--genesis", _owners.Genesis, "--key", key, "--data", data, "--archive", archive);
+        await Eventually.Holds(() => node.IsCompleted || File.Exists(Path.Combine(data, "archive.id")));
+
+        File.Delete(Path.Combine(archive, ".id"));
+
+        Assert.Matches(@"^hotstuff: replica r3 \(gamma\) stopped: .*is not the archive.*Mount the", (await node).ErrorLines[^1]);
+    }
+
+    [Fact]
     public async Task Status_the_log_and_operator_commands_name_the_owners_of_a_halted_chain()
     {
         await Eventually.Holds(() => _log.Any(line => line.StartsWith("r1 (beta) at ", StringComparison.Ordinal)));
@@ -53,6 +66,7 @@ public sealed class OwnerMonitoringTests : IAsyncLifetime, IDisposable
 
         Assert.Contains("the chain is halted", status.FailedWith(1), StringComparison.Ordinal);
         Assert.Matches(@"(?s)^Halted: .*r1 \(beta\): paused by an operator.*r3 \(gamma\): no answer.*r3 \(gamma\) .*unreachable", status.Output);
+        Assert.Matches(@"r3 \(gamma\): no answer \(.+\); if stopped, read the end of the log", status.Output);
         var gamma = JsonNode.Parse(await File.ReadAllTextAsync(file))![3]!;
         Assert.Equal("gamma no_answer halted", $"{gamma["member"]} {gamma["condition"]} {gamma["verdict"]}");
     }
