@@ -30,6 +30,21 @@ internal static class FileErrors
         problem is UnauthorizedAccessException or OutOfMemoryException || IsDiskFull(problem) || IsTooLarge(problem)
         || Array.Exists(LocalCauses, cause => problem.Message.Contains(cause, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>What to do about the cause that the system has reported; null if it is none of the usual ones.</summary>
+    public static string? RemedyFor(Exception problem)
+    {
+        return IsDiskFull(problem) ? "free disk space"
+            : problem is UnauthorizedAccessException || Says("Permission denied") ? "check the owner and mode of the files"
+            : Says("Read-only file system") ? "check the disk, and mount it for writing"
+            : Says("Too many open files") ? "raise the limit of open files (ulimit -n)"
+            : Says("Cannot allocate memory") ? "free some memory"
+            : IsTooLarge(problem) || Says("File too large") ? "raise the limit of file sizes (ulimit -f)"
+            : Says("Input/output error") ? "check the disk"
+            : null;
+
+        bool Says(string cause) => problem.Message.Contains(cause, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>One line for an error whose file is unknown. Most of .NET's messages contain the path.</summary>
     public static string Describe(Exception problem) => IsTooLarge(problem)
         ? "the file is too large for its file system, or for the limit of ulimit -f"

@@ -53,8 +53,10 @@ internal static class StoreErrors
         }
     }
 
-    public static StoreException Unusable(string path, Exception e) => Full(path, e)
-        ?? WrongDirectory($"The data directory {path} cannot be used ({OneLine(e)}): make it a directory that this user may write.", e);
+    public static StoreException Unusable(string path, Exception e) => Full(path, e) ?? WrongDirectory(
+        $"The data directory {path} cannot be used ({OneLine(e)}): "
+        + $"{FileErrors.RemedyFor(e) ?? "make it a directory that this user may write"}.",
+        e);
 
     public static StoreException Unopened(string path, RocksDbSharpException e)
     {
@@ -74,7 +76,9 @@ internal static class StoreErrors
         if (reason.Contains("Corruption", StringComparison.Ordinal))
             return Damaged($"The store in {path}", reason, e);
         return Full(path, e) ?? WrongDirectory(
-            $"The store in {path} cannot be opened ({reason}): check that this user may read and write all of the directory.", e);
+            $"The store in {path} cannot be opened ({reason}): "
+            + $"{FileErrors.RemedyFor(e) ?? "check that this user may read and write all of the directory"}.",
+            e);
     }
 
     public static StoreException ForeignLibrary(string file) =>
@@ -84,11 +88,16 @@ internal static class StoreErrors
     public static StoreException NewerFormat(string path, string what, Exception? cause = null) =>
         new($"The store in {path} has {what}: use the binary that wrote it, or use another data directory.", cause!);
 
-    public static StoreException Unwritable(string path, Exception e) =>
-        new($"The store in {path} cannot be written ({OneLine(e)}): free disk space or check the disk, then start again.", e);
+    public static StoreException Unwritable(string path, Exception e) => Failed(path, "written", e);
 
+    // The advice for damage gives up the data, which is intact if the process only lacks a permission or a resource.
     public static StoreException Unreadable(string path, Exception e) =>
-        Damaged($"The store in {path}", OneLine(e), e);
+        FileErrors.IsLocal(e) ? Failed(path, "read", e) : Damaged($"The store in {path}", OneLine(e), e);
+
+    private static StoreException Failed(string path, string access, Exception e) => new(
+        $"The store in {path} cannot be {access} ({OneLine(e)}): "
+        + $"{FileErrors.RemedyFor(e) ?? "free disk space or check the disk"}, then start again.",
+        e);
 
     private static bool IsHeld(string path, string reason) => reason.Contains("lock hold", StringComparison.Ordinal)
         || reason.Contains("/LOCK: Resource temporarily unavailable", StringComparison.Ordinal)

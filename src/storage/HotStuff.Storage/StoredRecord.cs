@@ -38,7 +38,8 @@ internal sealed class StoredRecord
         {
             throw new StoreException(
                 $"The store in {database.Path} has lost safety records: it is at record {_generation}, but record {_noted} was written. "
-                + "It was restored from an older copy, or the power failed with durability Os. "
+                + "It was restored from an older copy, or the power failed with durability Os; otherwise replace the disk, "
+                + "which loses writes despite fsync. "
                 + "If at most f replicas are affected at a time, "
                 + $"remove {_file} and start again: the replica asks the others what it has signed.");
         }

@@ -116,6 +116,7 @@ public abstract partial class RocksDbStoreTests
         Close();
         PutBack(copy);
         AssertRefused("it is at record 1, but record 2 was written", Data);
+        AssertRefused("otherwise replace the disk", Data);
         AssertRefused("at most f replicas are affected at a time", Data);
 
         File.Delete(Path.Combine(Data, "record.generation"));

@@ -294,7 +294,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
         store.Write(first, new ReadOnlySequence<byte>(Contents(1, 100_000)));
         var second = SnapshotManifest.Of(Blocks[5], new ReadOnlySequence<byte>(Contents(2, 200_000)), 1024);
         var message = Assert.Throws<StoreException>(() => store.Write(second, new ReadOnlySequence<byte>(Contents(2, 200_000)))).Message;
-        Assert.Contains("free disk space", message, StringComparison.Ordinal);
+        Assert.Contains("free disk space, then start again", message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);
         Assert.Equal(2, Directory.GetFiles(disk.Path).Length);
         Assert.Equal(Contents(1, 100_000), store.ReadAll(first.Digest));

@@ -69,7 +69,11 @@ internal sealed class ArchiveDirectory : IDisposable
             + $". Mount the archive's volume, or remove {_expectedIdFile} to continue in this directory, which may lack earlier blocks");
     }
 
-    public StoreException Unwritable(Exception cause) => new($"the archive in {FullName} cannot be written: {cause.Message}", cause);
+    /// <summary>The error of a write. If it stops the node, it also says what to do.</summary>
+    public StoreException Unwritable(Exception cause, bool stopsNode = true) => new(
+        $"the archive in {FullName} cannot be written: {cause.Message}"
+        + (stopsNode && FileErrors.RemedyFor(cause) is { } remedy ? $"; {remedy}, then start again" : ""),
+        cause);
 
     public void Dispose() => _lock.Dispose();
 

@@ -81,7 +81,7 @@ internal sealed class ArchivedStore : IReplicaStore
                 // All members' archives grow alike, so stopping here could halt the chain.
                 Volatile.Write(ref _prunableBelow, 0);
                 Archiver.Close();
-                var problem = _directory.Unwritable(e);
+                var problem = _directory.Unwritable(e, stopsNode: false);
                 if (!IsFull)
                     Warnings.Enqueue($"{problem.Message}. The data directory keeps all blocks until you free some space");
                 _lackOfSpace = problem;

@@ -239,7 +239,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         {
             throw new StoreException(
                 $"A snapshot in {_directory} cannot be {what} ({e.Message.ReplaceLineEndings(" ")}): "
-                + "free disk space and check that this user may write there, then start again.",
+                + $"{FileErrors.RemedyFor(e) ?? "check the directory and its disk"}, then start again.",
                 e);
         }
     }

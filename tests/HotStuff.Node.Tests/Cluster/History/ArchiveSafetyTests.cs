@@ -57,7 +57,7 @@ public sealed class ArchiveSafetyTests : IDisposable
         Start();
         Advance(4);
         _disk.FailsNextFsync = true;
-        AssertStopsWithoutPruning("fsync failed");
+        AssertStopsWithoutPruning("fsync failed: Input/output error; check the disk, then start again");
 
         Start();
         Advance(12);
@@ -371,7 +371,7 @@ public sealed class ArchiveSafetyTests : IDisposable
             _dirty.Clear();
             FailsNextFsync = false;
             if (_onlyCached.Count > 0)
-                throw new IOException("fsync failed");
+                throw new IOException("fsync failed: Input/output error");
         }
 
         private sealed class TrackedFile(string path, FileMode mode, CachingDisk disk)
