@@ -100,7 +100,7 @@ public sealed class ReplicaKeyFileTests : IDisposable
     {
         ReplicaKeyFile.Save(FilePath, TestChain.Other(4).Keys[2]);
 
-        Assert.EndsWith($"allowed: {_chain.Id.Hash}, the chain of the genesis file", ProblemOfLoading(), StringComparison.Ordinal);
+        Assert.Contains($"allowed: {_chain.Id.Hash}, the chain of the genesis file; use the unchanged genesis file", ProblemOfLoading(), StringComparison.Ordinal);
     }
 
     [Fact]

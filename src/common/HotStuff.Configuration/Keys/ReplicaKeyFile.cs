@@ -10,6 +10,8 @@ public static class ReplicaKeyFile
         "a replica or observer that joined or got new keys later, and has no data, "
         + "needs the file of 'hotstuff epoch status --out' as --epoch or hotstuff.next-epoch-file";
 
+    private const string IfOtherChain = "use the unchanged genesis file of this key's chain, or another key file";
+
     /// <summary>File format version.</summary>
     public const int FileVersion = 1;
 
@@ -73,7 +75,7 @@ public static class ReplicaKeyFile
         var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var chain = fields.Text("chainId");
         if (!chain.Equals(expected.Hash.ToString(), StringComparison.OrdinalIgnoreCase))
-            throw fields.Problem("chainId", GivenText.Shown(chain), $"{expected.Hash}, the chain of the genesis file");
+            throw fields.Problem("chainId", GivenText.Shown(chain), $"{expected.Hash}, the chain of the genesis file; {IfOtherChain}");
 
         var replica = new ReplicaId(fields.Integer("replica", 0, maxReplica));
         var keys = new ReplicaKeys(

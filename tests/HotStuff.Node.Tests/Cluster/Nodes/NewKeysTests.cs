@@ -148,7 +148,7 @@ public sealed class NewKeysTests
         File.Move(keyFile, $"{keyFile}.away");
         File.Move($"{keyFile}.epoch-0", keyFile);
         var refused = await Assert.ThrowsAsync<ConfigurationProblemException>(() => nodes.StartAsync(3, withFile));
-        Assert.Contains("the keys are not those of r3 in epoch 1", refused.Message, StringComparison.Ordinal);
+        Assert.Matches("the keys are not those of r3 in epoch 1.*copy the new .next file there", refused.Message);
 
         File.Move($"{keyFile}.away", $"{keyFile}.next");
         await nodes.StartAsync(3, withFile);
