@@ -1,3 +1,4 @@
+using HotStuff.StateStore;
 using RocksDbSharp;
 
 namespace HotStuff.Storage.Tests;
@@ -43,9 +44,10 @@ public sealed class StoreErrorsTests
     public void A_cause_that_the_system_reports_gets_its_own_remedy_and_is_not_called_damage(string cause, string remedy)
     {
         var problem = new IOException(cause);
+        var state = new RocksDisk("data", cacheBytes: 8 << 20);
 
         Assert.All(
-            [StoreErrors.Unreadable("data", problem), StoreErrors.Unwritable("data", problem)],
+            [StoreErrors.Unreadable("data", problem), StoreErrors.Unwritable("data", problem), state.Failure(problem, isRead: true)],
             error => Assert.EndsWith($"({cause}): {remedy}, then start again.", error.Message, StringComparison.Ordinal));
     }
 

@@ -130,6 +130,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public StoreException Failure(Exception cause, bool isRead)
     {
+        if (isRead && FileErrors.IsLocal(cause))
+            return StoreErrors.Unreadable(directory, cause);
         var reason = cause.Message.ReplaceLineEndings(" ").Trim();
         return isRead || reason.Contains("Corruption", StringComparison.Ordinal)
             || reason.Contains("No such file", StringComparison.Ordinal)
