@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
+using Akka.Event;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
@@ -152,6 +153,7 @@ public sealed class OpsSystem
     internal async Task FollowSeedsAsync(Action join)
     {
         await SeedsFound;
+        System.Log.Info("rejoining the management cluster, because a seed runs outside it; consensus is not affected");
         await LeaveAsync();
         while (true)
         {

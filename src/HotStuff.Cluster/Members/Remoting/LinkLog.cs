@@ -95,5 +95,7 @@ internal static class QuietRemoting
         .ExcludeSourceContaining("/system/transports")
         // The endpoint manager's second name, and the remote daemon's.
         .ExcludeSourceContaining("remoting")
+        // It announces an exit whenever the node leaves the management cluster, although the process keeps running.
+        .ExcludeSourceContaining(nameof(CoordinatedShutdown))
         .Build();
 }

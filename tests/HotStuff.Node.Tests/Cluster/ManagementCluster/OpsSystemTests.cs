@@ -9,6 +9,7 @@ namespace HotStuff.Cluster.Tests;
 public sealed class OpsSystemTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
+    private readonly ConcurrentQueue<string> _log = [];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -23,6 +24,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
         Assert.Equal($"{a.Members[0].Address} | [replica] | up | reachable | {ProgramVersion.OfMember}", a.Members[0].ToString());
         await b.LeaveAsync();
         Assert.True(b.System.WhenTerminated.IsCompleted);
+        Assert.DoesNotContain(_log, line => line.Contains("ExitCode", StringComparison.Ordinal));
         await Eventually.Holds(() => a.Members.Count == 1);
         Assert.All(Enum.GetValues<TransportRefusal>(), reason => Assert.Equal(0, TransportCounters.Of(a.System).Refused(reason)));
     }
@@ -44,12 +46,13 @@ public sealed class OpsSystemTests : IAsyncLifetime
         await following.WaitAsync(TimeSpan.FromSeconds(60));
 
         Assert.True(member.HasEnded);
+        Assert.Contains(_log, line => line.StartsWith("rejoining the management cluster", StringComparison.Ordinal));
         await Eventually.Holds(() => seed.Members.Count == 2 && later.Members.Count == 2);
 
         OpsSystem Start(int port, string role)
         {
             string[] seeds = [$"127.0.0.1:{seedPort}"];
-            var ops = OpsSystem.Start(Settings("1 s"), "127.0.0.1", port, seeds, [], role, seedInterval: TimeSpan.FromMilliseconds(500));
+            var ops = OpsSystem.Start(Logged(Settings("1 s")), "127.0.0.1", port, seeds, null, role, seedInterval: TimeSpan.FromMilliseconds(500));
             _systems.Add(ops.System);
             return ops;
         }
@@ -196,10 +199,12 @@ public sealed class OpsSystemTests : IAsyncLifetime
 
     private OpsSystem Start(string leaveTimeout, string[] seeds, string akka = QuickMembership.Settings)
     {
-        var ops = OpsSystem.Start(Settings(leaveTimeout, akka), "127.0.0.1", 0, seeds, []);
+        var ops = OpsSystem.Start(Logged(Settings(leaveTimeout, akka)), "127.0.0.1", 0, seeds);
         _systems.Add(ops.System);
         return ops;
     }
+
+    private NodeSettings Logged(NodeSettings settings) => settings with { LogLevel = "info", Log = new((_, text) => _log.Enqueue(text)) };
 
     private sealed class Feed(ConcurrentQueue<FeedFrame> received) : UntypedActor
     {
