@@ -16,6 +16,9 @@ internal sealed class SignerLink : IDisposable
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
+    // Longer than ResponseTimeout, so that the clients of a token that is merely slow still get their responses.
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromSeconds(5);
+
     // Far above the number of threads that a node signs on while the signer is responsive.
     private const int MaxWaiting = 64;
 
@@ -60,10 +63,7 @@ internal sealed class SignerLink : IDisposable
         get
         {
             lock (_lock)
-            {
-                return _problem
-                    ?? (_calls.Values.Any(call => call.Age > ResponseTimeout) ? $"the signer at {Address} does not answer" : null);
-            }
+                return _problem ?? (HasWaited(ResponseTimeout) ? $"the signer at {Address} does not answer" : null);
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class SignerLink : IDisposable
         lock (_lock)
         {
             session = _session;
-            if ((session is null && !(_waits && isUrgent)) || (_calls.Count >= MaxWaiting && !isUrgent))
+            if ((session is null && !(_waits && isUrgent)) || (!isUrgent && (_calls.Count >= MaxWaiting || HasWaited(HangTimeout))))
                 return null;
             id = ++_lastId;
             _calls.Add(id, call);
@@ -168,6 +168,8 @@ internal sealed class SignerLink : IDisposable
             return null;
         }
     }
+
+    private bool HasWaited(TimeSpan time) => _calls.Values.Any(call => call.Age > time);
 
     private void PickNextReader()
     {

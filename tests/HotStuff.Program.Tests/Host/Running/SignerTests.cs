@@ -79,6 +79,23 @@ public sealed class SignerTests : IAsyncLifetime
         Assert.All(answers.Take(3), answer => Assert.Equal(0, answer!.EvidenceCount));
     }
 
+    [PlatformFact(Needs.Linux)]
+    public async Task The_status_names_a_signer_that_hangs_and_its_replica_continues_with_it()
+    {
+        const int Continue = 18;
+        const int Stop = 19;
+        await StartNodesAsync();
+
+        _signers[1]!.Signal(Stop);
+        await CountAsync(1);
+        await Eventually.Holds(async () => (await Tool.RunAsync("status", "--genesis", GenesisFile)).Output
+            .Contains("r1: waiting for the signer", StringComparison.Ordinal));
+
+        _signers[1]!.Signal(Continue);
+        Kill(_nodes, 2);
+        await CountAsync(2);
+    }
+
     private static void Kill(TestProcess?[] processes, int replica)
     {
         processes[replica]!.Dispose();
