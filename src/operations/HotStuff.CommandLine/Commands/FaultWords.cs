@@ -9,7 +9,8 @@ namespace HotStuff.CommandLine;
 /// <remarks>A faulty replica can claim any cause, so it must not choose the words, and no step here may lose data.</remarks>
 internal static class FaultWords
 {
-    public const string CheckPeers = "'hotstuff pbm hotstuff peers' shows the missing ones: check their hosts, ports and firewalls";
+    public const string CheckPeers =
+        "'hotstuff pbm --dir OPERATOR_FOLDER hotstuff peers' shows the missing ones: check their hosts, ports and firewalls";
 
     public static string Of(LinkFailure? failure) => failure switch
     {
@@ -28,7 +29,7 @@ internal static class FaultWords
         NoAnswer => "no answer; check the process, its log and the network",
         Starting => "starting",
         Stopping => "stopping",
-        Paused => "paused by an operator; continue with 'hotstuff pbm hotstuff resume'",
+        Paused => "paused by an operator; continue with 'hotstuff pbm --dir OPERATOR_FOLDER hotstuff resume'",
         NoSigner => "waiting for the signer; start it, or read the node's log if it runs",
         Diverged => "results or state differ from those of other replicas",
         NotInEpoch => "not in the current epoch; if that lasts, read the log",
