@@ -266,7 +266,7 @@ internal sealed class ReplicaLink(
                     return null;
                 case FrameRead.Complete when Handle(type, message, sender):
                     if (Refusal is { } refusal)
-                        return $"it refused the connection: {refusal.Text}";
+                        return $"it refused the connection: \"{refusal.Text}\"";
                     break;
                 default:
                     if (_dialer.Doubt is { } doubt)
@@ -355,6 +355,7 @@ internal sealed class ReplicaLink(
             case (FrameType.Welcome, false) when Frame.TryParse(Parsers.Welcome, bytes, out var welcome):
                 return _dialer.Doubt is null ? Accept(welcome, sender) : AcceptEpochClaim(welcome);
             case (FrameType.Refused, false) when Frame.TryParse(Parsers.Refused, bytes, out var refused):
+                refused.Text = ControlCodes.ToSpaces(refused.Text);
                 Refusal = refused;
                 _dialer.IsTlsRequired |= refused.Reason == Refused.Types.Reason.TlsRequired;
                 return true;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using HotStuff.Cluster;
 
 namespace HotStuff.CommandLine;
 
@@ -16,7 +15,7 @@ internal static class Printable
             var isText = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == System.Buffers.OperationStatus.Done;
             if (!isText)
                 AppendBytes(text, bytes[..length]);
-            else if (!PlainText.IsControl(rune.Value) || (keepsLines && rune.Value is '\n' or '\t'))
+            else if (!ControlCodes.Include(rune.Value) || (keepsLines && rune.Value is '\n' or '\t'))
                 text.Append(rune);
             else
                 text.Append(Escape(rune));
