@@ -81,11 +81,9 @@ event_archive() {
   step "the archive's disk of $owner fills up"
   size=$(size_of "$work/logs/$owner.log")
   fails "$owner" cp /dev/zero archive/ballast
-  eventually "$owner exits" has_exited "$owner"
-  has_since "$work/logs/$owner.log" "$size" 'cannot be written' || fail "$owner did not say why it exited"
-  ! wait "${pids[$owner]}" || fail "$owner exited with 0, so nothing would restart it"
-  status_shows "any(.id == ${replica[$owner]} and .condition == \"no_answer\")" || fail "status does not miss $owner: $said"
+  eventually "$owner warns of its archive" has_since "$work/logs/$owner.log" "$size" 'cannot be written'
+  wait_for_payments
+  eventually "$owner is still ready" has_ready_replica "$owner"
   as "$owner" rm archive/ballast
-  start "$owner"
-  wait_until_ready "$owner"
+  eventually "the archive of $owner continues" has_since "$work/logs/$owner.log" "$size" 'has space again'
 }
