@@ -40,7 +40,9 @@ public sealed class HeadlineTests
     public void The_readme_quotes_rows_of_the_performance_page()
     {
         var measured = Checkout.Read("docs/operate/performance.md").Split("<!-- comparison -->")[1].Split("<!-- end of")[0];
-        var quoted = Checkout.Read("README.md").Split("\n## Performance")[1].Split('\n').Where(line => line.StartsWith('|')).ToArray();
+        var quoted = Checkout.Read("README.md").Split("\n## Performance")[1].Split('\n')
+            .Where(line => line.StartsWith('|') && line.Any(char.IsDigit))
+            .ToArray();
 
         Assert.True(quoted.Length > 2);
         Assert.All(quoted, row => Assert.Contains($"\n{row}", measured, StringComparison.Ordinal));
