@@ -17,11 +17,11 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
 
     public SignerLink Link => link;
 
-    /// <summary>Connects, retrying while the signer is unavailable. Reports the first failure to <paramref name="waiting"/>.</summary>
+    /// <summary>Connects, retrying while the signer is unavailable. Reports each new reason to <paramref name="waiting"/>.</summary>
     /// <exception cref="ConfigurationProblemException">The signer belongs to another chain.</exception>
     public static async Task<RemoteSigner> OpenAsync(SignerAccess access, Action<string> waiting, CancellationToken cancellation)
     {
-        var isWaiting = false;
+        string? reason = null;
         for (var pause = SignerLink.Pauses.First; ; pause = SignerLink.Pauses.After(pause))
         {
             try
@@ -38,9 +38,9 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
             }
             catch (SignerUnavailableException away)
             {
-                if (!isWaiting)
+                if (away.Message != reason)
                     waiting($"waiting: {away.Message}");
-                isWaiting = true;
+                reason = away.Message;
             }
 
             await Task.Delay(pause, cancellation).ConfigureAwait(false);

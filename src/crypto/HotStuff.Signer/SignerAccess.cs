@@ -63,7 +63,8 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
     {
         OperationCanceledException and not LookupPendingException => "it does not answer",
         // .NET reports a missing Unix socket as AddressNotAvailable.
-        SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.AddressNotAvailable } => "nothing listens there",
+        SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.AddressNotAvailable } =>
+            "nothing listens there; start it, or check the address",
         _ => problem.Message.ReplaceLineEndings(" "),
     };
 

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Consensus;
@@ -24,7 +25,7 @@ internal static class SignerHandshake
 
     /// <summary>Secures a connection as the signer; null when the caller does not have the token.</summary>
     /// <exception cref="IOException">The connection has closed.</exception>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
+    /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
     public static async Task<SslStream?> AcceptAsync(
         Stream connection, SslStreamCertificateContext certificate, string token, CancellationToken cancellation)
     {
@@ -49,14 +50,23 @@ internal static class SignerHandshake
     /// <summary>Secures a connection as the node.</summary>
     /// <returns>The stream, and a function that verifies the certificate's identity signature; null if the tokens differ.</returns>
     /// <exception cref="IOException">The connection has closed.</exception>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">The signer has no certificate of this chain.</exception>
+    /// <exception cref="AuthenticationException">The signer has no certificate of this chain.</exception>
     public static async Task<(SslStream Stream, Func<ReplicaId, string, bool> IsSignedBy)?> ConnectAsync(
         Stream connection, ChainId chain, string token, CancellationToken cancellation)
     {
         (ReplicaId Replica, ReadOnlyMemory<byte> Statement, Signature Signature) claim = default;
         // Verification is deferred until the greeting names the identity key.
         var check = new CertificateCheck(chain, expected: null, Claim, TimeProvider.System);
-        var secured = await ReplicaTls.ConnectAsync(connection, check, own: null, cancellation).ConfigureAwait(false);
+        SslStream secured;
+        try
+        {
+            secured = await ReplicaTls.ConnectAsync(connection, check, own: null, cancellation).ConfigureAwait(false);
+        }
+        catch (AuthenticationException rejected) when (check.Problem is { } problem)
+        {
+            throw new AuthenticationException($"it {problem}; check the address, and compare the genesis files of both", rejected);
+        }
+
         var transcript = new Transcript(token, secured.RemoteCertificate!.GetRawCertData());
         await secured.ReadExactlyAsync(transcript.OfSigner, cancellation).ConfigureAwait(false);
         RandomNumberGenerator.Fill(transcript.OfNode);

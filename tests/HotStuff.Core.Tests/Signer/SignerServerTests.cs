@@ -280,6 +280,24 @@ public sealed class SignerServerTests : IDisposable
         await Eventually.Holds(() => _log.Contains($"turned a caller away that does not have the token in {token} (1 so far)", StringComparer.Ordinal));
     }
 
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_node_that_waits_for_its_signer_says_when_a_signer_of_another_chain_appears()
+    {
+        var (address, token) = (FreePort(), WriteToken("signer.token"));
+        var access = AccessTo(address, await File.ReadAllTextAsync(token)) with { Chain = new ChainId(Digest.Of("another chain"u8)) };
+        var lines = new ConcurrentQueue<string>();
+        using var stop = new CancellationTokenSource();
+        var opening = RemoteSigner.OpenAsync(access, lines.Enqueue, stop.Token);
+        await Eventually.Holds(() => lines.Any(line => line.Contains("nothing listens there; start it", StringComparison.Ordinal)));
+
+        _server = Serve(address, token);
+
+        var cause = $"it has a certificate of another chain ({_chain.Id}); check the address, and compare the genesis files of both";
+        await Eventually.Holds(() => lines.Any(line => line.EndsWith(cause, StringComparison.Ordinal)));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => opening);
+    }
+
     [PlatformFact(Needs.Unix)]
     [UnsupportedOSPlatform("windows")]
     public void Only_its_owner_may_read_the_token_of_a_local_port()
