@@ -55,6 +55,7 @@ public sealed class ChainHealthTests
     [Theory]
     [InlineData((int)Paused, "hotstuff resume")]
     [InlineData((int)WrongClock, "either side may be wrong, so synchronize all clocks")]
+    [InlineData((int)Stalled, "check the network and all clocks")]
     [InlineData((int)Recovering, "start all replicas")]
     [InlineData((int)LostVotes, "see \"Power failure\"")]
     [InlineData((int)InSalvage, "see \"Salvage a halted chain\"")]
@@ -80,7 +81,7 @@ public sealed class ChainHealthTests
         var epochs = new Cluster.Tests.NamedKeys().After("-3a 4a");
         var up = WireValues.Status(default, new StatusReply(Good) { Epoch = 2 });
 
-        Assert.Equal(["  epoch 2 waits for its new validator r4: start it with that epoch's file"], Advice(up, up, null, null));
+        Assert.Equal(["  r4 is a new validator in epoch 2: if it has never run, start it with that epoch's file"], Advice(up, up, null, null));
         Assert.Empty(Advice(up, up, up, null));
         Assert.Empty(Advice(null, null, null, null));
 

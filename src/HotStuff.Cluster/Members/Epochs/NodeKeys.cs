@@ -100,7 +100,7 @@ internal sealed class NodeKeys
 
         throw new ConfigurationProblemException(
             $"{own.Origin}: the keys are not those of {_self} in epoch {configuration.Epoch.Number}, and the .next file beside the key "
-            + $"file {(own is RemoteSigner ? "is unusable (see the signer's log) or " : "")}does not have them either; "
+            + $"file is missing{(own is RemoteSigner ? ", is unusable (see the signer's log)," : "")} or does not have them either; "
             + "copy the new .next file there and start again, or, "
             + "if these keys are for a later epoch, set hotstuff.next-epoch-file to that epoch's file");
     }

@@ -52,7 +52,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     private int ReadyCount => _committee.Size - _faults.Count;
 
-    /// <summary>A faulty replica can begin an approved epoch before its new validators run.</summary>
+    /// <summary>A faulty replica can begin an approved epoch before its new validators run. No answer says whether they have.</summary>
     private IEnumerable<ReplicaId> AwaitedNewcomers => ReadyCount < _committee.Quorum && chain.Replicas.Any(status => status is not null)
         && chain.Epochs?.Find(new Epoch(_committee.Epoch.Number - 1)) is { } before
             ? _faults.Where(fault => fault.Condition == NoAnswer).Select(fault => fault.Replica).Except(before.Committee.Members)
@@ -89,8 +89,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
             yield return $"  {names.Labels(same)}: {same.Key}";
         foreach (var awaited in AwaitedNewcomers)
         {
-            yield return $"  epoch {_committee.Epoch.Number} waits for its new validator {names.Label(awaited)}: "
-                + "start it with that epoch's file";
+            yield return $"  {names.Label(awaited)} is a new validator in epoch {_committee.Epoch.Number}: "
+                + "if it has never run, start it with that epoch's file";
         }
 
         if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)

@@ -41,9 +41,9 @@ internal static class FaultWords
         // If more than f clocks are wrong, the replicas with correct clocks report the difference.
         WrongClock => "the clock differs from those of the others; either side may be wrong, so synchronize all clocks",
         Behind => "catching up; if that lasts, check the disk and the network",
-        Stalled => "commands are waiting, and nothing is committed",
+        Stalled => "commands are waiting, and nothing is committed; check the network and all clocks",
         InSalvage => "following a salvage, and ordering no commands until its epoch begins",
-        NoProgress => "work is waiting, and none was executed during this check",
+        NoProgress => "work is waiting, and none was executed during this check; if that lasts, check the network and all clocks",
         _ => "not ready; the log says why",
     };
 }

@@ -54,8 +54,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         _hasWarnedOfOldRecord = true;
         log.Warning(
             "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, "
-            + "or lost writes. The replica signs nothing up to view {0}, "
-            + "and recovers by itself once the others have passed that view. If you did not restore a copy, check the disk",
+            + "was emptied, or lost writes. The replica signs nothing up to view {0}, "
+            + "and recovers by itself once the others have passed that view. Unless you restored or emptied it, check the disk",
             floor.Number);
     }
 
