@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 
 namespace HotStuff.Samples.Tests;
 
@@ -24,7 +25,7 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
     [Fact]
     public async Task The_ledger_begins_at_its_latest_version_so_that_companies_pay_each_other_by_name()
     {
-        var started = (await UpAsync("--program", ProgramOf("Settlement"), "--owners", "south,north")).Succeeded();
+        var started = (await UpAsync("--program", ProgramOf("Settlement"), "--owners", "south,north", "--plain-http")).Succeeded();
 
         Assert.Matches($"^north started, http://127.0.0.1:{_port}, .*\nsouth started, http://127.0.0.1:{_port + 1}, ", started);
         Assert.Contains($"page http://127.0.0.1:{_port + 300}/,", started, StringComparison.Ordinal);
@@ -36,7 +37,7 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
         Assert.DoesNotContain("cannot be listed", review.Succeeded(), StringComparison.Ordinal);
         await PostAsync("north", _port, "limits", new { debtor = "south", cents = 100 });
         await PostAsync("south", _port + 1, "payments", new { payee = "north", cents = 25 });
-        Assert.Equal(started.Replace("started", "running", StringComparison.Ordinal), (await UpAsync()).Succeeded());
+        Assert.Equal(started.Replace("started", "running", StringComparison.Ordinal), (await UpAsync("--plain-http")).Succeeded());
         Assert.EndsWith("has north,south", (await UpAsync("--owners", "north,east")).FailedWith(2), StringComparison.Ordinal);
         Assert.Equal("2 of 2 replicas stopped\n", (await DownAsync()).Succeeded());
         Assert.Contains("Application is shutting down", await File.ReadAllTextAsync($"{Local}/north/program.log"), StringComparison.Ordinal);
@@ -45,6 +46,25 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
         other.Start();
         Assert.Matches($@"^hotstuff: south: the program exited .*:{_port + 1}.*program\.log\)$", (await UpAsync()).FailedWith(1));
         Assert.Equal("none of 2 replicas was running\n", (await DownAsync()).Succeeded());
+    }
+
+    [Fact]
+    public async Task Without_plain_http_a_script_still_finds_one_http_address_and_reaches_the_node_over_https()
+    {
+        var started = (await UpAsync("--program", ProgramOf("Auctions"), "--owners", "solo")).Succeeded();
+
+        Assert.Equal(started.IndexOf($"http://127.0.0.1:{_port},", StringComparison.Ordinal), started.LastIndexOf("http://", StringComparison.Ordinal));
+        using var authority = X509CertificateLoader.LoadCertificateFromFile($"{Local}/solo/operator/ca.pem");
+        using var handler = new SocketsHttpHandler();
+        handler.SslOptions.CertificateChainPolicy = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        using var script = new HttpClient(handler);
+        Assert.Contains("<html", await script.GetStringAsync($"https://127.0.0.1:{_port + 300}/"), StringComparison.Ordinal);
+        Assert.Contains("cannot change a cluster that exists", (await UpAsync("--plain-http")).FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,6 +96,7 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
     [InlineData("--replicas is only for", "--program", "missing", "--replicas", "7")]
     [InlineData("key ceremony", "--program", "missing", "--signatures", "bls")]
     [InlineData("--owners is only for --program", "--owners", "a")]
+    [InlineData("--plain-http is only for --program", "--plain-http")]
     public async Task Invalid_options_are_rejected_before_anything_is_written(string error, params string[] options)
     {
         Assert.Contains(error, (await UpAsync(options)).FailedWith(2), StringComparison.Ordinal);

@@ -13,6 +13,9 @@ internal sealed class ConsortiumOptions(ClusterOptions cluster)
     public Option<string> Owners { get; } = NewOption.Text(
         "--owners", "With --program: the names of the owners, each of whom gets a replica", "alpha,beta,gamma,delta", "NAME,NAME");
 
+    public Option<bool> PlainHttp { get; } = NewOption.Flag(
+        "--plain-http", "With --program: serves the live pages and metrics without TLS, so that a browser opens them");
+
     public string[] ReadOwners(ParseResult arguments)
     {
         var names = arguments.GetRequiredValue(Owners).Split(',', StringSplitOptions.TrimEntries);
@@ -36,7 +39,10 @@ internal sealed class ConsortiumOptions(ClusterOptions cluster)
 
         var program = new ServiceProgram(arguments.GetRequiredValue(Program)!);
         CommonOptions.MakeDirectory("--dir", directory.Root);
-        return new LocalFounding(program, spec, terms => limits.ForOwners(arguments, limits.ForService(arguments, terms)))
-            .FoundAsync(directory, names, cancellationToken);
+        var founding = new LocalFounding(program, spec, terms => limits.ForOwners(arguments, limits.ForService(arguments, terms)))
+        {
+            IsPlainHttp = arguments.GetValue(PlainHttp),
+        };
+        return founding.FoundAsync(directory, names, cancellationToken);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class UpCommand : HostCommand
         : base("up", "Starts a local cluster in the background, with its files in a directory. Run it again to restart stopped replicas.")
     {
         _consortium = new ConsortiumOptions(_cluster);
-        Add(_directory, _consortium.Program, _consortium.Owners);
+        Add(_directory, _consortium.Program, _consortium.Owners, _consortium.PlainHttp);
         _cluster.AddTo(this);
         Options.Add(_machine);
         Options.Add(_cluster.Chain.Limits.Authorities);
@@ -28,7 +28,7 @@ internal sealed class UpCommand : HostCommand
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff up --replicas 4 --dir ./local",
-        "hotstuff up --program bin/Shop.dll --owners alpha,beta,gamma,delta",
+        "hotstuff up --program bin/Shop.dll --owners alpha,beta,gamma,delta --plain-http",
         "hotstuff status --dir ./local",
         "hotstuff down --dir ./local",
     ];
@@ -70,8 +70,8 @@ internal sealed class UpCommand : HostCommand
 
     private async Task<int> StartBuiltInAsync(ClusterDirectory directory, ParseResult arguments, CancellationToken cancellationToken)
     {
-        if (arguments.IsGiven(_consortium.Owners))
-            throw ProblemException.Usage("--owners is only for --program");
+        if (Array.Find<Option>([_consortium.Owners, _consortium.PlainHttp], arguments.IsGiven) is { } other)
+            throw ProblemException.Usage($"{other.Name} is only for --program");
         CommonOptions.MakeDirectory(_directory.Name, directory.Root);
         using var cluster = directory.HasCluster
             ? new LastingCluster(directory, Reopen(directory, arguments, directory.ConfigFile))
@@ -103,11 +103,21 @@ internal sealed class UpCommand : HostCommand
         if (!LocalConsortium.IsIn(directory))
             throw ProblemException.Usage($"the cluster in {directory.Root} was created without --program; choose another --dir");
         var settings = Path.Combine(directory.Root, "*", ReplicaMachine.Node, ReplicaMachine.Settings);
-        var founders = Reopen(directory, arguments, settings).Founders.Select(founder => founder.Name).ToHashSet(StringComparer.Ordinal);
+        var genesis = Reopen(directory, arguments, settings);
+        var founders = genesis.Founders.Select(founder => founder.Name).ToHashSet(StringComparer.Ordinal);
         if (arguments.IsGiven(_consortium.Owners) && !founders.SetEquals(_consortium.ReadOwners(arguments)))
         {
             throw ProblemException.Usage(
                 $"--owners is '{arguments.GetValue(_consortium.Owners)}'; the chain in {directory.Root} has {string.Join(',', founders)}");
+        }
+
+        var pages = genesis.Founders.Zip(
+            genesis.Validators,
+            (founder, seat) => Pages.AddressOf(seat.Address, new OwnerFolder(Path.Combine(directory.Root, founder.Name))));
+        if (arguments.GetValue(_consortium.PlainHttp) && pages.Any(page => page?.Scheme is "https"))
+        {
+            throw ProblemException.Usage($"{_consortium.PlainHttp.Name} cannot change a cluster that exists; "
+                + $"add '{LocalFounding.PlainHttp}' to {settings} and restart the replicas");
         }
 
         if (arguments.GetValue(_consortium.Program) is { } program)

@@ -16,15 +16,15 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
     /// <summary>Keeps the default consensus ports below the web ports.</summary>
     public const int MaxOwners = 40;
 
+    /// <summary>The setting that turns off TLS on a node's HTTP port, which is only on loopback.</summary>
+    public const string PlainHttp = """hotstuff.http { certificate-file = "", certificate-key-file = "" }""";
+
     private const string Chain = "local";
     private const int DefaultWebPort = 5100;
-    private const string PlainPage =
-        """
-        # The live page is only on loopback, and no browser trusts the node's certificate.
-        hotstuff.http { certificate-file = "", certificate-key-file = "" }
-        """;
 
     private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
+
+    public bool IsPlainHttp { get; init; }
 
     /// <summary>Creates a folder for each owner, and the genesis file.</summary>
     public async Task FoundAsync(ClusterDirectory directory, IEnumerable<string> owners, CancellationToken cancellationToken)
@@ -120,7 +120,8 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
 
     private void AddSettings(OwnerFolder folder, int webPort)
     {
-        File.AppendAllText(Path.Combine(folder.Node, ReplicaMachine.Settings), $"\n{PlainPage}\n\n{spec.NodeConfiguration()}");
+        var http = IsPlainHttp ? $"{PlainHttp}\n\n" : "";
+        File.AppendAllText(Path.Combine(folder.Node, ReplicaMachine.Settings), $"\n{http}{spec.NodeConfiguration()}");
         var file = Path.Combine(folder.Node, AppSettings.FileName);
         var settings = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
         settings["Urls"] = $"http://127.0.0.1:{webPort}";
