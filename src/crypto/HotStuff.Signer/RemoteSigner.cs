@@ -34,7 +34,7 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
                 session.Stream.Dispose();
                 throw new ConfigurationProblemException(
                     $"the signer at {access.Address} signs for chain {greeting.Chain}; "
-                    + $"allowed: {access.Chain}, the chain of the genesis file");
+                    + $"allowed: {access.Chain}, the chain of the genesis file; compare the genesis files of both");
             }
             catch (SignerUnavailableException away)
             {
