@@ -25,7 +25,9 @@ public sealed record ReplicaOptions
     public long MempoolBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Maximum honest clock skew. Blocks further ahead get no vote.</summary>
-    public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan ClockTolerance { get; init; } = DefaultClockTolerance;
+
+    internal static TimeSpan DefaultClockTolerance => TimeSpan.FromSeconds(10);
 
     /// <summary>Uncommitted block count above which abandoned branches are pruned.</summary>
     public int UncommittedBlocks { get; init; } = 1_024;

@@ -115,6 +115,7 @@ internal sealed class StatusReporter(
             RulesVersion = opened.Epochs.LatestVersion,
             PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? known.NextAsJson : null,
             DroppedDraft = inquiry.Replica?.DroppedDraft,
+            Clock = opened.Runtime.Time.GetUtcNow(),
             Uptime = opened.Runtime.Time.GetElapsedTime(_started),
             CpuSeconds = usage.Cpu.TotalSeconds,
             RssBytes = usage.ResidentBytes,

@@ -84,6 +84,9 @@ public sealed record NodeStatus
     /// <summary>The validators that the replica finds slow as leaders. It may name itself.</summary>
     internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
 
+    /// <summary>What the replica's clock showed when it answered; null before version 0.6.0.</summary>
+    internal DateTimeOffset? Clock { get; init; }
+
     /// <summary>The program version.</summary>
     public string Version { get; init; } = "";
 

@@ -109,6 +109,7 @@ public sealed class FrameTests
             RulesVersion = 37,
             PendingEpoch = "38",
             DroppedDraft = Digest.Of([39]),
+            Clock = DateTimeOffset.FromUnixTimeMilliseconds(40),
             Uptime = TimeSpan.FromMilliseconds(15),
             CpuSeconds = 16.5,
             RssBytes = 17,

@@ -101,6 +101,27 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
+    public void A_wrong_clock_is_named_during_a_salvage_but_a_slow_answer_is_not_taken_for_one()
+    {
+        var asked = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+        Assert.Equal(
+            [
+                "  r2: the clock is at least 570 s ahead of this machine's; either side may be wrong, so synchronize all clocks",
+                "  r0, r3 (gamma): the clock is at least 11 s behind this machine's; either side may be wrong, so synchronize all clocks",
+            ],
+            Clocks(At(-60), At(0), At(600), At(-11)));
+        Assert.Empty(Clocks(At(-10), At(40), Says(InSalvage), null));
+        Assert.Single(Clocks(At(0), At(0), At(0), new(Says(InSalvage)) { ClockMs = ulong.MaxValue }));
+
+        StatusReply At(int seconds) => new(Says(InSalvage)) { ClockMs = (ulong)asked.AddSeconds(seconds).ToUnixTimeMilliseconds() };
+
+        IEnumerable<string> Clocks(params StatusReply?[] replies) =>
+            new ChainHealth(Of(replies).Chain, Names) { Asked = (asked, asked.AddSeconds(30)) }.Lines()
+                .Where(line => line.Contains("clock", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Every_problem_halts_the_chain_if_more_than_f_report_it_and_none_does_if_f_report_it() =>
         Assert.All(Enum.GetValues<ReplicaCondition>().Except([Unreported, Ready, NoAnswer, NoProgress]).Append((ReplicaCondition)999), problem =>
         {

@@ -123,6 +123,7 @@ internal static class WireValues
         EvidenceCount = (uint)status.EvidenceCount,
         DivergedAt = (ulong)(status.DivergedAt?.Number ?? 0),
         SlowMembers = { status.SlowMembers.Select(member => (uint)member.Index) },
+        ClockMs = (ulong)(status.Clock?.ToUnixTimeMilliseconds() ?? 0),
         CpuUserSeconds = status.Resources.CpuUserSeconds,
         RssPeakBytes = (ulong)status.Resources.RssPeakBytes,
         GcPauseUs = (ulong)status.Resources.GcPause.TotalMicroseconds,
@@ -180,6 +181,9 @@ internal static class WireValues
         EvidenceCount = Small(reply.EvidenceCount),
         DivergedAt = reply.DivergedAt == 0 ? null : Height(reply.DivergedAt),
         SlowMembers = reply.SlowMembers.Count == 0 ? [] : [.. reply.SlowMembers.Take(Committee.MaxSize).Select(Replica)],
+        Clock = reply.ClockMs == 0
+            ? null
+            : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(Number(reply.ClockMs), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
         Evidence = [.. reply.Evidence.Take(NodeStatus.MaxEvidence).Select(piece => piece.Memory)],
         Resources = new NodeResources
         {

@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
             "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
             "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
-            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLYCAoL",
+            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLqCAoL",
             "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
             "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
             "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
@@ -116,22 +116,22 @@ namespace HotStuff.ClientProtocol {
             "cHBlZF9kcmFmdBg5IAEoDBINCgVlcG9jaBg8IAEoBBIUCgxvbmx5X2ZvbGxv",
             "d3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0aWZpZWQY",
             "PyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcYQSABKAgS",
-            "EQoJY29uZGl0aW9uGEIgASgNEhQKDHNsb3dfbWVtYmVycxhDIAMoDRIRCglo",
-            "dW5nX2tpbmQYRiABKA0SEQoJaHVuZ19uYW1lGEcgASgJEhMKC2h1bmdfbWVt",
-            "YmVyGEggASgJEhMKC2h1bmdfaGVpZ2h0GEkgASgEIhsKCkVwb2NoQmVnYW4S",
-            "DQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgB",
-            "IAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3Nl",
-            "RXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3",
-            "YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9i",
-            "bGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2VzEgoKAmlkGAEgASgEEg8KB2Vu",
-            "Y29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVlc3QSMQoEa2luZBgBIAEoDjIj",
-            "LmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1ZXN0LktpbmQSDwoHc3ViamVj",
-            "dBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoIYXJndW1lbnQYBCABKAwidgoE",
-            "S2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRIRU5USUNBVEUQARIOCgpDSEVD",
-            "S1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVDSFVOSxAEEgkKBVBBR0VTEAUS",
-            "CgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAciLwoLQmFja3VwUmVwbHkSDQoF",
-            "cGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIgASgIQhqqAhdIb3RTdHVmZi5D",
-            "bGllbnRQcm90b2NvbGIGcHJvdG8z"));
+            "EQoJY29uZGl0aW9uGEIgASgNEhQKDHNsb3dfbWVtYmVycxhDIAMoDRIQCghj",
+            "bG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVuZ19uYW1l",
+            "GEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVpZ2h0GEkg",
+            "ASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJz",
+            "UmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2Rl",
+            "ZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdl",
+            "GAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIK",
+            "CgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2Vz",
+            "EgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVl",
+            "c3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1",
+            "ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoI",
+            "YXJndW1lbnQYBCABKAwidgoES2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRI",
+            "RU5USUNBVEUQARIOCgpDSEVDS1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVD",
+            "SFVOSxAEEgkKBVBBR0VTEAUSCgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAci",
+            "LwoLQmFja3VwUmVwbHkSDQoFcGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIg",
+            "ASgIQhqqAhdIb3RTdHVmZi5DbGllbnRQcm90b2NvbGIGcHJvdG8z"));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -159,7 +159,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -8609,6 +8609,7 @@ namespace HotStuff.ClientProtocol {
       stopping_ = other.stopping_;
       condition_ = other.condition_;
       slowMembers_ = other.slowMembers_.Clone();
+      clockMs_ = other.clockMs_;
       hungKind_ = other.hungKind_;
       hungName_ = other.hungName_;
       hungMember_ = other.hungMember_;
@@ -9235,6 +9236,21 @@ namespace HotStuff.ClientProtocol {
       get { return slowMembers_; }
     }
 
+    /// <summary>Field number for the "clock_ms" field.</summary>
+    public const int ClockMsFieldNumber = 68;
+    private ulong clockMs_;
+    /// <summary>
+    /// the replica's clock as Unix time; 0 if not reported
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong ClockMs {
+      get { return clockMs_; }
+      set {
+        clockMs_ = value;
+      }
+    }
+
     /// <summary>Field number for the "hung_kind" field.</summary>
     public const int HungKindFieldNumber = 70;
     private uint hungKind_;
@@ -9348,6 +9364,7 @@ namespace HotStuff.ClientProtocol {
       if (Stopping != other.Stopping) return false;
       if (Condition != other.Condition) return false;
       if(!slowMembers_.Equals(other.slowMembers_)) return false;
+      if (ClockMs != other.ClockMs) return false;
       if (HungKind != other.HungKind) return false;
       if (HungName != other.HungName) return false;
       if (HungMember != other.HungMember) return false;
@@ -9406,6 +9423,7 @@ namespace HotStuff.ClientProtocol {
       if (Stopping != false) hash ^= Stopping.GetHashCode();
       if (Condition != 0) hash ^= Condition.GetHashCode();
       hash ^= slowMembers_.GetHashCode();
+      if (ClockMs != 0UL) hash ^= ClockMs.GetHashCode();
       if (HungKind != 0) hash ^= HungKind.GetHashCode();
       if (HungName.Length != 0) hash ^= HungName.GetHashCode();
       if (HungMember.Length != 0) hash ^= HungMember.GetHashCode();
@@ -9610,6 +9628,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteUInt32(Condition);
       }
       slowMembers_.WriteTo(output, _repeated_slowMembers_codec);
+      if (ClockMs != 0UL) {
+        output.WriteRawTag(160, 4);
+        output.WriteUInt64(ClockMs);
+      }
       if (HungKind != 0) {
         output.WriteRawTag(176, 4);
         output.WriteUInt32(HungKind);
@@ -9818,6 +9840,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteUInt32(Condition);
       }
       slowMembers_.WriteTo(ref output, _repeated_slowMembers_codec);
+      if (ClockMs != 0UL) {
+        output.WriteRawTag(160, 4);
+        output.WriteUInt64(ClockMs);
+      }
       if (HungKind != 0) {
         output.WriteRawTag(176, 4);
         output.WriteUInt32(HungKind);
@@ -9981,6 +10007,9 @@ namespace HotStuff.ClientProtocol {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(Condition);
       }
       size += slowMembers_.CalculateSize(_repeated_slowMembers_codec);
+      if (ClockMs != 0UL) {
+        size += 2 + pb::CodedOutputStream.ComputeUInt64Size(ClockMs);
+      }
       if (HungKind != 0) {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(HungKind);
       }
@@ -10142,6 +10171,9 @@ namespace HotStuff.ClientProtocol {
         Condition = other.Condition;
       }
       slowMembers_.Add(other.slowMembers_);
+      if (other.ClockMs != 0UL) {
+        ClockMs = other.ClockMs;
+      }
       if (other.HungKind != 0) {
         HungKind = other.HungKind;
       }
@@ -10360,6 +10392,10 @@ namespace HotStuff.ClientProtocol {
           case 538:
           case 536: {
             slowMembers_.AddEntriesFrom(input, _repeated_slowMembers_codec);
+            break;
+          }
+          case 544: {
+            ClockMs = input.ReadUInt64();
             break;
           }
           case 560: {
@@ -10584,6 +10620,10 @@ namespace HotStuff.ClientProtocol {
           case 538:
           case 536: {
             slowMembers_.AddEntriesFrom(ref input, _repeated_slowMembers_codec);
+            break;
+          }
+          case 544: {
+            ClockMs = input.ReadUInt64();
             break;
           }
           case 560: {
@@ -12550,4 +12590,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 8bc9a94eb0bc8ed830ddbbfeb2039587114645a05f1ec9366129d697b7029e33 src/network/HotStuff.ClientProtocol/proto/client.proto
+// dcec10aaed2e8d31e26a3b7a25beefa87e6acf05b40ef1b4b7d50455cc52c705 src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -37,6 +37,9 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     public OwnerNames Names => names;
 
+    /// <summary>This machine's time before the question and after the last answer. A correct clock has answered in between.</summary>
+    public (DateTimeOffset From, DateTimeOffset To)? Asked { get; init; }
+
     public ChainVerdict Verdict => _faults.Count == 0 ? ChainVerdict.Healthy
         : ReadyCount >= _committee.Quorum ? ChainVerdict.Degraded
         : ReadyCount + WaitingCount >= _committee.Quorum ? ChainVerdict.Unknown
@@ -87,6 +90,11 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         yield return $"{Verdict}: {ReadyCount} of {_committee.Size} replicas {verb}, and a commit needs {_committee.Quorum}.";
         foreach (var same in _faults.GroupBy(fault => Describe(fault.Replica, fault.Condition), fault => fault.Replica))
             yield return $"  {names.Labels(same)}: {same.Key}";
+        // Replicas compare their clocks only through proposals, which are rare while the chain is halted.
+        if (DescribeClocks("ahead of", one => one.Clock - Asked?.To) is { } ahead)
+            yield return ahead;
+        if (DescribeClocks("behind", one => Asked?.From - one.Clock) is { } behind)
+            yield return behind;
         foreach (var awaited in AwaitedNewcomers)
         {
             yield return $"  {names.Label(awaited)} is a new validator in epoch {_committee.Epoch.Number}: "
@@ -135,6 +143,12 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
                 $"{FaultWords.Of(condition)} ({status.PeersProven} of {_committee.Size - 1}); {FaultWords.CheckPeers}",
             _ => FaultWords.Of(condition),
         };
+
+    private string? DescribeClocks(string direction, Func<NodeStatus, TimeSpan?> offset) =>
+        chain.Replicas.OfType<NodeStatus>().Where(one => offset(one) > ReplicaOptions.DefaultClockTolerance).ToList() is [_, ..] wrong
+            ? $"  {names.Labels(wrong.Select(one => one.Replica))}: the clock is at least {(long?)wrong.Min(offset)?.TotalSeconds} s "
+                + $"{direction} this machine's; {FaultWords.SynchronizeClocks}"
+            : null;
 
     private static ReplicaCondition Observe(NodeStatus? status, ChainStatus now, ChainStatus? earlier)
     {

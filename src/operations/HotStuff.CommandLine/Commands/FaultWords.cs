@@ -12,6 +12,8 @@ internal static class FaultWords
     public const string CheckPeers =
         "'hotstuff pbm --dir OPERATOR_FOLDER hotstuff peers' shows the missing ones: check their hosts, ports and firewalls";
 
+    public const string SynchronizeClocks = "either side may be wrong, so synchronize all clocks";
+
     public static string Of(LinkFailure? failure) => failure switch
     {
         { Refusal.Text: RefusalTexts.NoSigner } => Of(NoSigner),
@@ -39,7 +41,7 @@ internal static class FaultWords
         AwaitsSalvage => "restored, and waiting for the owners to approve a salvage",
         LostVotes => "lost votes, and waiting for the others to make progress; keep all replicas running",
         // If more than f clocks are wrong, the replicas with correct clocks report the difference.
-        WrongClock => "the clock differs from those of the others; either side may be wrong, so synchronize all clocks",
+        WrongClock => $"the clock differs from those of the others; {SynchronizeClocks}",
         Behind => "catching up; if that lasts, check the disk and the network",
         Stalled => "commands are waiting, and nothing is committed; check the network and all clocks",
         InSalvage => "following a salvage, and ordering no commands until its epoch begins",

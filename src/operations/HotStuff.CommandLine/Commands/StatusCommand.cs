@@ -47,6 +47,7 @@ internal sealed class StatusCommand : HostCommand
         ChainStatus? first = null;
         while (true)
         {
+            var asked = options.TimeProvider.GetUtcNow();
             // A missing quorum is a finding, which must not be delayed. Without any response, this machine may be the slow one.
             var chain = await HotStuffClient.AskStatusAsync(
                 options with { WaitsForSlowQuorum = false }, includeDigest: false, CurrentReplicas.AnswerBound, false, cancellationToken);
@@ -55,7 +56,10 @@ internal sealed class StatusCommand : HostCommand
             // Progress shows only in a second round, even if a silent node has used up the time in the first.
             var isOver = first is not null && options.TimeProvider.GetElapsedTime(began) >= WatchBound;
             first ??= chain;
-            var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration), first);
+            var health = new ChainHealth(chain, options.Genesis.NamesIn(chain.Configuration), first)
+            {
+                Asked = (asked, options.TimeProvider.GetUtcNow()),
+            };
             if (!health.MayImprove || isOver)
                 return health;
             await Task.Delay(PollInterval, options.TimeProvider, cancellationToken);
