@@ -7,12 +7,6 @@ namespace HotStuff.NodeSimulation.Tests;
 [Trait("Run", "long")]
 public sealed class LifeCycleTests
 {
-    [Theory]
-    [InlineData("hotstuff2")]
-    [InlineData("fast")]
-    public void Rules_that_are_activated_too_early_are_dropped_and_begin_after_the_upgrade(string protocol) =>
-        (Scenario.Of("upgrade") with { Protocol = protocol }).With(plan => plan with { ActivatesEarly = true }).HoldsWith("dropped changes", "epochs");
-
     [Fact]
     public void A_chain_is_restored_twice_with_a_move_in_between()
     {

@@ -16,7 +16,9 @@ internal sealed class EarlyActivation(NodeWorld world, Dice dice)
     {
         var (committee, version) = (approved.Configuration.Committee, approved.Configuration.StateMachineVersion);
         var honest = world.Operator.Validators.Where(node => !world.Plan.Victims.Contains(node.Id.Index)).ToList();
-        var upgraded = dice.Some(dice.Chance(750) ? committee.Quorum - 1 : 1, honest.Count).Select(index => honest[index]).ToList();
+        // A replica that does not follow the protocol may vote for rules that it lacks, and so complete the quorum.
+        var most = committee.Quorum - 1 - world.Operator.Validators.Count(node => node.Behaviour is not null);
+        var upgraded = dice.Some(dice.Chance(750) ? most : 1, honest.Count).Select(index => honest[index]).ToList();
         Install(version, upgraded);
         while ((await upgraded[0].StatusAsync(Process))?.DroppedDraft != approved.Digest)
             await SubmitAsync(approved);

@@ -41,6 +41,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
 
     public bool IsByzantine { get; set; }
 
+    /// <summary>Receives each error and reason for a stop, and returns whether the scenario expects it.</summary>
+    public Predicate<string>? Expects { get; set; }
+
     /// <summary>Receives each statement that the replica signs.</summary>
     public Action<byte[]>? Signing { get; set; }
 
@@ -192,7 +195,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         if (process.IsDead)
             return;
         world.Note($"{Id} has stopped{(failure is null ? "" : $": {failure}")}");
-        if (failure is not null && !Drive.HasFailed && !IsByzantine)
+        if (failure is not null && !IsExcused(failure))
             world.Fail(Checks.NeverStops, $"{Id} stopped on a healthy disk: {failure}");
         Crash(RestartDelay, losesPower: false);
     }
@@ -229,6 +232,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         return (happened, effects) => behaviour.Instead(self, happened, effects);
     }
 
+    private bool IsExcused(string error) => Drive.HasFailed || IsByzantine || Expects?.Invoke(error) == true;
+
     private void OnLog(SimulatedProcess process, LogEvent entry)
     {
         if (process.IsDead)
@@ -236,7 +241,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var isError = entry.LogLevel() == LogLevel.ErrorLevel;
         if (isError || world.IsTraced)
             world.Note($"{Id} logs: {entry.Message}");
-        if (isError && !Drive.HasFailed && !IsByzantine)
+        if (isError && !IsExcused($"{entry.Message}"))
             world.Fail(Checks.NeverStops, $"{Id} logged an error on a healthy disk: {entry.Message}", entry.Cause);
     }
 }
