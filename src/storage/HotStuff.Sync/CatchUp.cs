@@ -63,7 +63,7 @@ internal sealed class CatchUp : IDisposable
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
             case SyncInput.FetchState { AtLeast: var known } when IsIdle:
-                // Peers offer no checkpoint before they have pruned blocks.
+                // Peers before version 0.6.0 offer no checkpoint until they have pruned blocks.
                 if (known is not null)
                     _offers.TryAdd(_setup.Self, new Unverified<CheckpointCertificate>(known));
                 _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = known?.Height ?? Height.Genesis });

@@ -11,7 +11,11 @@ internal abstract record SyncMessage
 internal abstract record SyncRequest : SyncMessage
 {
     /// <summary>The block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>.</summary>
-    public sealed record Blocks(BlockId Head, Height Above, int MaxBytes) : SyncRequest;
+    public sealed record Blocks(BlockId Head, Height Above, int MaxBytes) : SyncRequest
+    {
+        /// <summary>Whether it names no block, and so asks only for the peer's newest checkpoint.</summary>
+        public bool IsForCheckpoint => Head == default;
+    }
 
     /// <summary>Committed blocks by height.</summary>
     public sealed record Range(Height First, int Count, int MaxBytes) : SyncRequest;
@@ -29,7 +33,7 @@ internal abstract record SyncRequest : SyncMessage
 /// <summary>An untrusted response. It is empty if the peer lacks the data.</summary>
 internal abstract record SyncResponse : SyncMessage
 {
-    /// <summary>A peer that has pruned some of the requested blocks adds its newest checkpoint.</summary>
+    /// <summary>A peer adds its newest checkpoint if that was requested, or if it has pruned some of the requested blocks.</summary>
     public sealed record Blocks(ImmutableArray<Unverified<Block>> NewestFirst, bool More, Unverified<CheckpointCertificate>? Checkpoint)
         : SyncResponse;
 

@@ -72,6 +72,34 @@ public sealed class LifeCycleTests
     [Fact]
     public void A_replica_is_seeded_from_a_backup_that_a_liar_has_helped_to_serve() => Scenario.Of("backup", "liars").HoldsWith("restores");
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0b1111)]
+    public void A_seeded_replica_whose_state_is_damaged_fetches_it_although_its_peers_have_pruned_no_block(int onDisk) =>
+        (Scenario.Of() with { Script = DamageTheFirstSnapshotAsync })
+            .With(plan => plan with { OnDisk = onDisk, Limits = plan.Limits with { SnapshotBlocks = 100 } })
+            .HoldsWith("MissingStateFetched");
+
+    private static async Task DamageTheFirstSnapshotAsync(NodeWorld world)
+    {
+        var (process, owners, seeded) = (SimulatedProcess.Current, new BackupOperator(world), world.Nodes[3]);
+        while (!world.Nodes.All(node => node.Drive.Snapshots.All.Any(snapshot => snapshot.Certificate is not null)))
+            await world.Workload.WorkAsync(process, blocks: 4);
+        await owners.Process.Run(async () =>
+        {
+            var backup = await owners.TakeAsync();
+            seeded.Crash(TimeSpan.FromSeconds(1), losesPower: false);
+            owners.Restore(seeded, backup, chainLostAt: null);
+        });
+        seeded.Drive.DamagedDatabases.UnionWith(seeded.Drive.State.Names);
+        seeded.Drive.DamagedSnapshots.UnionWith(seeded.Drive.Snapshots.All.Select(snapshot => snapshot.Manifest.Digest));
+
+        await world.WaitAsync(process, () => seeded.Node is null ? "the start" : null);
+        while ((await seeded.StatusAsync(process))?.Executed is not { Number: >= 100 })
+            await process.Delay(TimeSpan.FromSeconds(1));
+        Assert.All(world.Nodes.Take(3), peer => Assert.Equal(1, peer.Drive.Blocks.OldestHeight.Number));
+    }
+
     [Fact]
     public void An_epoch_begins_although_at_first_only_a_liar_answers_the_operators() => (Scenario.Of("liars", "reconfigure") with
     {

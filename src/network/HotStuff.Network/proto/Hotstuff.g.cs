@@ -4378,7 +4378,7 @@ namespace HotStuff.Network.Wire {
     public const int CheckpointFieldNumber = 6;
     private global::HotStuff.Network.Wire.CheckpointCertificate checkpoint_;
     /// <summary>
-    /// set if the sender has pruned the requested blocks
+    /// set if the sender has pruned the requested blocks, or the head is all zeros
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]

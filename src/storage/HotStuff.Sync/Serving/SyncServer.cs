@@ -46,7 +46,8 @@ internal sealed class SyncServer(
 
         var more = blocks.Count > 0 && next is not null && next.Height > request.Above;
         var isPruned = request.Above.Next < store.OldestHeight && store.CommittedHeight > request.Above;
-        return new([.. blocks], more, isPruned && store.Checkpoint is { } newest ? new Unverified<CheckpointCertificate>(newest) : null);
+        var offered = isPruned || request.IsForCheckpoint ? store.Checkpoint : null;
+        return new([.. blocks], more, offered is null ? null : new Unverified<CheckpointCertificate>(offered));
     }
 
     private SyncResponse.Range Answer(ReplicaId peer, SyncRequest.Range request)
