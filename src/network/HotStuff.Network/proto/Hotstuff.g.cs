@@ -11065,4 +11065,4 @@ namespace HotStuff.Network.Wire {
 }
 
 #endregion Designer generated code
-// 1ec0dc2e388ac4046718cedc3315a80a953c888fa4baec488ad17ec4f9d49382 src/network/HotStuff.Network/proto/hotstuff.proto
+// 110d454aa69cca0b040fb54ce8606de620b78af1df299ed3f109b7f550a7d040 src/network/HotStuff.Network/proto/hotstuff.proto
