@@ -62,11 +62,16 @@ internal sealed class CatchUp : IDisposable
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
-            case SyncInput.FetchState { AtLeast: var known } when IsIdle:
+            case SyncInput.FetchState(var known, var doubtful) when IsIdle:
                 // Peers before version 0.6.0 offer no checkpoint until they have pruned blocks.
                 if (known is not null)
                     _offers.TryAdd(_setup.Self, new Unverified<CheckpointCertificate>(known));
-                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = known?.Height ?? Height.Genesis });
+                _downloader.Begin(new Survey(_offers, Height.Genesis)
+                {
+                    IsForState = true,
+                    AtLeast = known?.Height ?? Height.Genesis,
+                    Doubtful = doubtful,
+                });
                 break;
             case SyncInput.BlocksTaken when _delivering is { } descent:
                 Deliver(descent);
@@ -151,7 +156,10 @@ internal sealed class CatchUp : IDisposable
         if (_choice.Choose(survey.Offers, survey.IsForState, Now) is not { } attempt)
             return null;
         _offers.Clear();
-        Log($"the blocks below height {attempt.Statement.Height.Number} are gone: fetching the snapshot");
+        var height = attempt.Statement.Height.Number;
+        Log(survey.IsForState
+            ? $"fetching the state at height {height}"
+            : $"the blocks below height {height} are gone: fetching the snapshot");
         _nextReminder = Now;
         return new EvidenceDownload(_setup, attempt);
     }

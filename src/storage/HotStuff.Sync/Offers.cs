@@ -1,8 +1,8 @@
 namespace HotStuff.Sync;
 
 /// <summary>
-/// The certified checkpoint that each peer has offered in place of pruned blocks. Offers are kept across fetches, because on a slow link
-/// they arrive after the fetch has failed.
+/// The certified checkpoint that each peer has offered. Offers are kept across fetches, because on a slow link they arrive after the fetch
+/// has failed.
 /// </summary>
 internal sealed class Offers(CatchUpSetup setup)
 {

@@ -8,7 +8,8 @@ internal abstract record SyncInput
 
     /// <summary>The executor lacks the state below the stored blocks, and needs a snapshot. It repeats the request, too.</summary>
     /// <param name="AtLeast">The oldest checkpoint that would help; null for any.</param>
-    public sealed record FetchState(CheckpointCertificate? AtLeast = null) : SyncInput;
+    /// <param name="Doubtful">The blocks whose checkpoints the executor would refuse.</param>
+    public sealed record FetchState(CheckpointCertificate? AtLeast = null, DoubtfulBlocks? Doubtful = null) : SyncInput;
 
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;

@@ -63,6 +63,20 @@ public sealed class CatchUpPaceTests
         Assert.DoesNotContain(run.Requests, asked => (asked.Request as SyncRequest.OfSnapshot)?.Snapshot == Old.Stored.Manifest.Digest);
     }
 
+    [Theory]
+    [InlineData(100, 100)]
+    [InlineData(349, 100)]
+    [InlineData(350, 350)]
+    public void A_restored_replica_without_state_downloads_no_checkpoint_above_its_commit(int committed, int expected)
+    {
+        var run = AllWith(Old);
+        run.Peers[1].Snapshots = run.Peers[2].Snapshots = [Old, Newest];
+
+        run.Fetch(new SyncInput.FetchState(Doubtful: new DoubtfulBlocks(Epoch.Genesis, new Height(committed))));
+
+        Assert.Equal(expected, run.FetchedSnapshot);
+    }
+
     [Fact]
     public void The_highest_checkpoint_is_taken_although_the_first_two_peers_offer_a_lower_one()
     {

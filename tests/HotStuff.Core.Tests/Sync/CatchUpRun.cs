@@ -93,9 +93,11 @@ internal sealed class CatchUpRun : IFetchStore
     /// </summary>
     public TimeSpan Fetch(int head = 400, params long[] stored) => Fetch(Chain[head - 1], stored);
 
-    public TimeSpan Fetch(Block head, params long[] stored)
+    public TimeSpan Fetch(Block head, params long[] stored) => Fetch(new SyncInput.FetchBlocks(
+        new Effect.FetchBlocks(head.Id, Height.Genesis) { Stored = [.. stored.Select(height => new Height(height))] }));
+
+    public TimeSpan Fetch(SyncInput request)
     {
-        var wanted = new Effect.FetchBlocks(head.Id, Height.Genesis) { Stored = [.. stored.Select(height => new Height(height))] };
         Ask();
         while (!_isDone && _agenda.TryDequeue(out var action, out var at))
         {
@@ -108,7 +110,7 @@ internal sealed class CatchUpRun : IFetchStore
 
         void Ask()
         {
-            Handle(new SyncInput.FetchBlocks(wanted));
+            Handle(request);
             After(TimeSpan.FromMilliseconds(20), Ask);
         }
     }

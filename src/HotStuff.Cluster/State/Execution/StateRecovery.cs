@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
 using HotStuff.Storage;
+using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
@@ -19,6 +20,9 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
 
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
+
+    private DoubtfulBlocks? Doubtful =>
+        RestoredStore.LostEpochOf(setup.Store.LoadRecord()) is { } lost ? new DoubtfulBlocks(lost, setup.Store.CommittedHeight) : null;
 
     /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
     /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
@@ -44,8 +48,8 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
     public void RestoreMissing(Block root)
     {
-        // Consensus has not seen this snapshot. After a restore, one above the commit may be of the lost history.
-        if (root.Height <= setup.Store.CommittedHeight || root.Epoch != RestoredStore.LostEpochOf(setup.Store.LoadRecord()))
+        // Consensus has not seen this snapshot, and a salvage may have begun during the fetch.
+        if (Doubtful?.Include(root.Epoch, root.Height) != true)
             IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
     }
 
@@ -57,7 +61,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     }
 
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
-    public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed));
+    public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed, Doubtful));
 
     private bool TryReplay(Height committed)
     {

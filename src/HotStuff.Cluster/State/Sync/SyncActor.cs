@@ -66,7 +66,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
                 break;
             case FetchState fetch:
                 _executor = Sender;
-                Handle(new SyncInput.FetchState(fetch.AtLeast));
+                Handle(new SyncInput.FetchState(fetch.AtLeast, fetch.Doubtful));
                 break;
             case SyncInput.SnapshotRejected rejected:
                 Handle(rejected);
@@ -158,7 +158,7 @@ public sealed partial class SyncActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
-    internal sealed record FetchState(CheckpointCertificate? AtLeast = null);
+    internal sealed record FetchState(CheckpointCertificate? AtLeast = null, DoubtfulBlocks? Doubtful = null);
 
     /// <summary>The protocol has processed a chunk of blocks.</summary>
     public sealed class ChunkTaken

@@ -18,7 +18,10 @@ internal sealed class Survey(Offers offers, Height above) : Download
     /// <summary>Lower offers are ignored. It is not sent, because older peers that have the blocks above it would offer nothing.</summary>
     public Height AtLeast { get; init; }
 
-    public IReadOnlyList<Offer> Offers => [.. offers.Above(above).Where(offer => offer.Statement.Height >= AtLeast)];
+    /// <summary>Offers at these blocks are ignored.</summary>
+    public DoubtfulBlocks? Doubtful { get; init; }
+
+    public IReadOnlyList<Offer> Offers => [.. offers.Above(above).Where(offer => IsUsable(offer.Statement))];
 
     public override Progress Advance() => Progress.Waiting;
 
@@ -31,6 +34,9 @@ internal sealed class Survey(Offers offers, Height above) : Download
         var request = new SyncRequest.Blocks(Head: default, above, MaxBytes: 1);
         return (new Part(request, response => Accept(peer, response)), NoReservation);
     }
+
+    private bool IsUsable(CheckpointStatement offered) =>
+        offered.Height >= AtLeast && Doubtful?.Include(offered.Epoch, offered.Height) != true;
 
     private Outcome Accept(ReplicaId peer, SyncResponse untrusted) =>
         untrusted is SyncResponse.Blocks response && (response.Checkpoint is not { } offered || offers.TryAdd(peer, offered))
