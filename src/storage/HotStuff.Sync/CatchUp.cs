@@ -78,6 +78,7 @@ internal sealed class CatchUp : IDisposable
                 break;
             case SyncInput.SnapshotRejected rejected:
                 _setup.Store.Discard(rejected.Root);
+                _choice.Reject(rejected.Root, Now);
                 _lastSnapshot = default;
                 break;
             case SyncInput.Received received:
@@ -120,7 +121,8 @@ internal sealed class CatchUp : IDisposable
         {
             case Progress.Complete:
                 Log($"fetched {descent.Found} blocks up to height {descent.Above.Number + descent.Found}");
-                Succeed();
+                _offers.Clear();
+                _choice.Reset();
                 Deliver(descent);
                 return null;
             case Progress.Failed when descent.IsTooLong:
@@ -262,14 +264,9 @@ internal sealed class CatchUp : IDisposable
         Log($"fetched the snapshot at height {height.Number}{copied}");
         if (!attempt.IsForState)
             _lastSnapshot = height;
-        Succeed();
-        _effects.Add(new SyncEffect.DeliverSnapshot(root, attempt.IsForState));
-    }
-
-    private void Succeed()
-    {
         _offers.Clear();
-        _choice.Reset();
+        _choice.Complete(attempt);
+        _effects.Add(new SyncEffect.DeliverSnapshot(root, attempt.IsForState));
     }
 
     private void WakeBy(TimeSpan time)

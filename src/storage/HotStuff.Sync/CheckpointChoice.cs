@@ -15,7 +15,8 @@ namespace HotStuff.Sync;
 /// </remarks>
 internal sealed class CheckpointChoice(CatchUpSetup setup)
 {
-    private readonly Dictionary<ReplicaId, History> _histories = [];
+    private Dictionary<ReplicaId, History> _histories = [];
+    private (SnapshotAttempt Attempt, Dictionary<ReplicaId, History> Histories)? _completed;
     private int _abandoned;
 
     /// <summary>Null if there is no offer.</summary>
@@ -40,7 +41,23 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
             _histories[peer] = new History(_abandoned, _histories.GetValueOrDefault(peer).Spent + (now - attempt.Begun));
     }
 
-    public void Reset() => _histories.Clear();
+    /// <summary>Counts a downloaded snapshot as a success, unless <see cref="Reject"/> follows.</summary>
+    public void Complete(SnapshotAttempt attempt)
+    {
+        _completed = (attempt, _histories);
+        Reset();
+    }
+
+    /// <summary>Counts the last download as abandoned after all. A checkpoint of a lost history may be the highest offer for ever.</summary>
+    public void Reject(BlockId root, TimeSpan now)
+    {
+        if (_completed is not var (attempt, histories) || attempt.Statement.Block != root)
+            return;
+        (_histories, _completed) = (histories, null);
+        Abandon(attempt, now);
+    }
+
+    public void Reset() => _histories = [];
 
     private readonly record struct History(int LastAbandoned, TimeSpan Spent);
 }

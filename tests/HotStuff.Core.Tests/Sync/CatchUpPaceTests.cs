@@ -78,6 +78,33 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
+    public void A_peer_whose_checkpoint_was_of_no_use_is_asked_again()
+    {
+        var run = AllWith(Newest);
+        run.After(10 * Timeout, () => Array.ForEach(run.Peers, peer => peer.Snapshots = [Old]));
+
+        run.Fetch(new SyncInput.FetchState(Doubtful: new DoubtfulBlocks(Epoch.Genesis, new Height(100))));
+
+        Assert.Equal(100, run.FetchedSnapshot);
+    }
+
+    [Theory]
+    [InlineData(350L)]
+    [InlineData(350L, 300L)]
+    public void A_snapshot_that_the_protocol_has_rejected_gives_way_to_the_offers_of_other_peers(params long[] lost)
+    {
+        var run = AllWith(Old);
+        run.Rejected = lost;
+        foreach (var (index, height) in lost.Index())
+            run.Peers[index + 1].Snapshots = [Old, SnapshotAt((int)height, chunks: 1)];
+
+        run.Fetch();
+
+        Assert.Equal(100, run.FetchedSnapshot);
+        Assert.Equal(lost.Select(height => Chain[(int)height - 1].Id), run.Discarded);
+    }
+
+    [Fact]
     public void The_highest_checkpoint_is_taken_although_the_first_two_peers_offer_a_lower_one()
     {
         var run = AllWith(Old);

@@ -64,6 +64,9 @@ internal sealed class CatchUpRun : IFetchStore
     /// <summary>The height of the fetched snapshot; null if blocks were fetched.</summary>
     public long? FetchedSnapshot { get; private set; }
 
+    /// <summary>The heights of the snapshots that the protocol rejects, as it does those of a lost history.</summary>
+    public long[] Rejected { get; set; } = [];
+
     public Height CommittedHeight => _store.CommittedHeight;
 
     public static Snapshot SnapshotAt(int height, int chunks) => SnapshotOf(Chain[height - 1], chunks);
@@ -154,9 +157,17 @@ internal sealed class CatchUpRun : IFetchStore
             if (effect is SyncEffect.WakeAt wake)
                 After(wake.Time - Now, () => Handle(new SyncInput.Woken()));
             if (effect is SyncEffect.DeliverSnapshot snapshot)
-                FetchedSnapshot = snapshot.Fetched.Root.Value.Height.Number;
-            _isDone |= effect is SyncEffect.DeliverBlocks or SyncEffect.DeliverSnapshot;
+                Install(snapshot.Fetched.Root.Value);
+            _isDone |= effect is SyncEffect.DeliverBlocks;
         }
+    }
+
+    private void Install(Block root)
+    {
+        if (Rejected.Contains(root.Height.Number))
+            After(RoundTrip, () => Handle(new SyncInput.SnapshotRejected(root.Id)));
+        else
+            (FetchedSnapshot, _isDone) = (root.Height.Number, true);
     }
 
     private void Serve(ReplicaId from, SyncRequest request)

@@ -17,6 +17,11 @@ public sealed class HostileMemberTests
     public void The_old_history_ends_at_the_approved_block_although_a_member_starts_with_its_old_disk() =>
         Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).HoldsWith("lost commands", "disasters");
 
+    [Fact]
+    public void A_replica_with_an_older_backup_joins_the_salvage_although_a_member_offers_the_checkpoint_of_its_old_disk() =>
+        Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).With(plan => plan with { LostBlocks = 80, RestoresOneFromOlderBackup = true })
+            .HoldsWith("SnapshotFetched", "disasters");
+
     [Theory]
     [InlineData(nameof(Mishap.LostEpoch), "restores to before an epoch")]
     [InlineData(nameof(Mishap.RepeatedRestore), "restores to before an epoch")]

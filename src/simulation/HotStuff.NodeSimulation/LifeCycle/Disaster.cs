@@ -13,6 +13,7 @@ internal sealed class Disaster(NodeWorld world)
     private readonly BackupOperator _backups = new(world);
     private readonly SignatureCheck _signatures = new(world);
     private Genesis _distributed = world.Genesis;
+    private Backup? _older;
     private int? _daysAhead;
     private bool _isClientTold;
 
@@ -24,6 +25,12 @@ internal sealed class Disaster(NodeWorld world)
         await copies.AddObserverAsync();
         var nodes = world.Nodes.Where(node => !node.HasLeft).ToList();
         _signatures.Record(nodes);
+        if (world.Plan.RestoresOneFromOlderBackup)
+        {
+            _older = await _backups.TakeAsync();
+            await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
+        }
+
         var backup = await _backups.TakeAsync();
         // No restore brings back the blocks below the backup's checkpoint, so the archives must have them before the loss.
         if (world.Archives is { } archives)
@@ -103,8 +110,9 @@ internal sealed class Disaster(NodeWorld world)
             world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");
         // The machines of the restore may have a wrong clock.
         var lostAt = Process.Time.GetUtcNow().AddDays(_daysAhead ??= Process.Machine.Dice.Chance(100) ? 3 : 0);
+        var firstHonest = nodes.Find(node => !node.IsByzantine);
         foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
-            _backups.Restore(node, backup, lostAt);
+            _backups.Restore(node, node == firstHonest ? _older ?? backup : backup, lostAt);
         return lostAt;
     }
 

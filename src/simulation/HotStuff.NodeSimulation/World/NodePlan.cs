@@ -95,6 +95,9 @@ internal sealed record NodePlan
     /// <summary>The blocks between the backup and the loss of a disaster.</summary>
     public required int LostBlocks { get; init; }
 
+    /// <summary>Whether one honest replica is restored from a backup that is <see cref="LostBlocks"/> older than the others'.</summary>
+    public bool RestoresOneFromOlderBackup { get; init; }
+
     /// <summary>How many epochs begin after the backup with <see cref="Mishap.LostEpoch"/>.</summary>
     public int LostEpochs { get; init; }
 

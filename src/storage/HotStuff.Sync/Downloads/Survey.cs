@@ -3,7 +3,7 @@ namespace HotStuff.Sync;
 /// <summary>Asks all peers at once for their checkpoints above a height. It ends when each peer has responded or is overdue.</summary>
 internal sealed class Survey(Offers offers, Height above) : Download
 {
-    private readonly HashSet<ReplicaId> _asked = [.. offers.Above(above).Select(offer => offer.Peer)];
+    private readonly HashSet<ReplicaId> _asked = [];
 
     public override bool WaitsForSlowPeers => false;
 
@@ -27,7 +27,7 @@ internal sealed class Survey(Offers offers, Height above) : Download
 
     public override (Part Part, Action Release)? Next(ReplicaId peer)
     {
-        if (!_asked.Add(peer))
+        if (!_asked.Add(peer) || Offers.Any(offer => offer.Peer == peer))
             return null;
 
         // No block has this id, so the response holds only the checkpoint.
