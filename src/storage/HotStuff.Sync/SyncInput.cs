@@ -14,7 +14,7 @@ internal abstract record SyncInput
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;
 
-    /// <summary>The protocol knows more than the fetch did, and has not installed its snapshot.</summary>
+    /// <summary>The protocol or the executor knows more than the fetch did, and has not installed its snapshot.</summary>
     public sealed record SnapshotRejected(BlockId Root) : SyncInput;
 
     /// <summary>A response from an authenticated peer.</summary>

@@ -109,7 +109,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 AskForState();
                 break;
             case ReplicaEvent.CheckpointFetched fetched when _recovery.IsMissing:
-                _recovery.RestoreMissing(fetched.Root.Value);
+                _recovery.RestoreMissing(fetched.Root.Value, _sync);
                 OnRestored();
                 break;
             case ReplicaEvent.CheckpointFetched:

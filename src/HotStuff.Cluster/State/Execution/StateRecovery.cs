@@ -46,10 +46,12 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     }
 
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
-    public void RestoreMissing(Block root)
+    public void RestoreMissing(Block root, IActorRef sync)
     {
-        // Consensus has not seen this snapshot, and a salvage may have begun during the fetch.
-        if (Doubtful?.Include(root.Epoch, root.Height) != true)
+        // Consensus has not seen this snapshot. A salvage may have begun during the fetch, or have committed another block at its height.
+        if (setup.Store.FindCommitted(root.Height) is { } own && own.Id != root.Id)
+            sync.Tell(new SyncInput.SnapshotRejected(root.Id));
+        else if (Doubtful?.Include(root.Epoch, root.Height) != true)
             IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
     }
 

@@ -137,6 +137,26 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
+    public void An_executor_without_state_takes_no_lost_snapshot_at_a_height_that_the_salvage_has_committed_anew()
+    {
+        var sync = CreateTestProbe();
+        _hasPeers = true;
+        _store.Commit([.. _blocks.Take(4)]);
+        _store.Prune(new Height(3));
+        var actor = Start();
+        actor.Tell(new ExecutorActor.SyncReady(sync));
+        sync.ExpectMsg<SyncActor.FetchState>();
+
+        var lost = TestValidators.Four.Blocks(4, height => [Counting.Segment(8, height)]);
+        var snapshot = SnapshotAfter(lost);
+        _store.Snapshots.Write(snapshot.Manifest, new ReadOnlySequence<byte>(snapshot.Contents));
+        actor.Tell(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(lost[^1].Id, [lost[^1]])!.Value[0]));
+
+        sync.ExpectMsg(new Sync.SyncInput.SnapshotRejected(lost[^1].Id));
+        sync.ExpectMsg<SyncActor.FetchState>();
+    }
+
+    [Fact]
     public void An_executor_without_snapshot_blocks_or_peers_stops()
     {
         _store.Commit([.. _blocks.Take(5)]);
@@ -265,14 +285,16 @@ public sealed class ExecutorActorTests : ActorTests
         Assert.Equal(state.Digest(), ExpectMsg<StatusInquiry>().Digest);
     }
 
-    private (SnapshotManifest Manifest, byte[] Contents) SnapshotAt(int height)
+    private (SnapshotManifest Manifest, byte[] Contents) SnapshotAt(int height) => SnapshotAfter([.. _blocks.Take(height)]);
+
+    private static (SnapshotManifest Manifest, byte[] Contents) SnapshotAfter(IReadOnlyList<Block> blocks)
     {
         var state = new ReplicatedState(new KeyValueStore(), TestValidators.Limits);
-        foreach (var block in _blocks.Take(height))
+        foreach (var block in blocks)
             state.Execute(block);
         var buffer = new SegmentedBuffer();
         state.Snapshot(buffer);
-        return (SnapshotManifest.Of(_blocks[height - 1], buffer.Written, TestValidators.Limits.SnapshotChunkBytes), buffer.Written.ToArray());
+        return (SnapshotManifest.Of(blocks[^1], buffer.Written, TestValidators.Limits.SnapshotChunkBytes), buffer.Written.ToArray());
     }
 
     private IActorRef Start() => ActorOfAsTestActorRef<ExecutorActor>(Props());
