@@ -14,11 +14,11 @@ public class GoldenTraceTests
 
     [VariantTheory]
     [InlineData("chained", 4, "0ef3f6e96a823eb3")]
-    [InlineData("chained", 7, "22876bd243cdaee7")]
+    [InlineData("chained", 7, "b10c0ad7ef5ae164")]
     [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
-    [InlineData("hotstuff2", 7, "ec98f149eb95712e")]
+    [InlineData("hotstuff2", 7, "6722c90668035cc3")]
     [InlineData("basic", 4, "aea62933267eaea8")]
-    [InlineData("basic", 7, "98e645b89b176947")]
+    [InlineData("basic", 7, "940ce92b11b4d0d1")]
     [InlineData("fast", 4, "3c69dda2be34ecfb")]
     [InlineData("fast", 7, "6a5d54e432b24a5c")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
