@@ -274,12 +274,8 @@ public sealed partial class ConsensusActor : UntypedActor
             RemindOfRestores(peer);
         }
 
-        if (changed.NextResend is not null)
-        {
-            foreach (var observer in changed.Peers.ConnectedObservers)
-                RemindOfRestores(observer.Address.Replica);
-        }
-
+        foreach (var observer in changed.ObserversToRemind(before))
+            RemindOfRestores(observer);
         DrainFollowUps();
     }
 

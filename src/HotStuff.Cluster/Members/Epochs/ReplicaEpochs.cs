@@ -112,8 +112,11 @@ internal sealed class ReplicaEpochs(
         var chain = factory.Known.Chain;
         if (chain.Latest.Limits.HistoryId == default || factory.Known.Now.Observers.Contains(self))
             return;
-        if (_histories.NextReminder(peer, chain.UpTo(_current), peers) is { } end)
-            Send(peers, peer, new EpochEnd(self, end));
+        if (_histories.NextReminder(peer, chain.UpTo(_current), peers) is not { } end)
+            return;
+        // An end has no link token, and makes its sender a witness only on an authenticated connection. The inquiry has one.
+        Send(peers, peer, new Inquiry(self, 0) { InEpoch = _current });
+        Send(peers, peer, new EpochEnd(self, end));
     }
 
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)

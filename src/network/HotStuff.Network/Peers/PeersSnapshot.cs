@@ -93,8 +93,17 @@ public sealed record PeersChanged(PeersSnapshot Peers)
     /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
         .Where(link => link.IsUp)
-        .Where(link => link.Address.Replica == NextResend
-            || before.Find(link.Address.Replica) is not { IsUp: true } old
-            || old.Expected != link.Expected)
+        .Where(link => link.Address.Replica == NextResend || IsNew(link, before))
         .Select(link => link.Address.Replica);
+
+    /// <summary>
+    /// All observers at each resend, and each one as it connects. An observer in an abandoned history cannot verify this one's messages, so
+    /// on a busy chain it closes the connection long before the next resend.
+    /// </summary>
+    internal IEnumerable<ReplicaId> ObserversToRemind(PeersSnapshot before) => Peers.ConnectedObservers
+        .Where(link => NextResend is not null || IsNew(link, before))
+        .Select(link => link.Address.Replica);
+
+    private static bool IsNew(PeerLink link, PeersSnapshot before) =>
+        before.Find(link.Address.Replica) is not { IsUp: true } old || old.Expected != link.Expected;
 }

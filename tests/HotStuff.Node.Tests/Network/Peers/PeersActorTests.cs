@@ -183,6 +183,17 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void An_observer_is_reminded_of_restores_as_soon_as_it_connects_and_then_at_each_resend()
+    {
+        var link = new PeerLink(new PeerAddress(new ReplicaId(4), "observer", 1), TestActor, true, 1, 2) { IsObserver = true };
+        var (down, up) = (new PeersSnapshot([link with { IsDisconnected = true }]), new PeersSnapshot([link]));
+
+        Assert.Equal([new ReplicaId(4)], new PeersChanged(up).ObserversToRemind(down));
+        Assert.Empty(new PeersChanged(up).ObserversToRemind(up));
+        Assert.Equal([new ReplicaId(4)], new PeersChanged(up) { NextResend = new ReplicaId(1) }.ObserversToRemind(up));
+    }
+
+    [Fact]
     public void Subscribers_hear_after_more_than_an_interval_which_peers_never_came()
     {
         Latest();
