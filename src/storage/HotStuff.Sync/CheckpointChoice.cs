@@ -48,7 +48,7 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
         Reset();
     }
 
-    /// <summary>Counts the last download as abandoned after all. A lost checkpoint may be the highest offer for ever.</summary>
+    /// <summary>Counts the last download as abandoned after all. A lost checkpoint may remain the highest offer permanently.</summary>
     public void Reject(BlockId root, TimeSpan now)
     {
         if (_completed is not var (attempt, histories) || attempt.Statement.Block != root)

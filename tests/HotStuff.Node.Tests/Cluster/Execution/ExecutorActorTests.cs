@@ -137,7 +137,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void An_executor_without_state_takes_no_lost_snapshot_at_a_height_that_the_salvage_has_committed_anew()
+    public void An_executor_without_state_takes_no_lost_snapshot_at_a_height_that_the_salvage_has_reused()
     {
         var sync = CreateTestProbe();
         _hasPeers = true;
