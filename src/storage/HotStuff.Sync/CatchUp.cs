@@ -33,8 +33,8 @@ internal sealed class CatchUp : IDisposable
         _setup = setup;
         _peers = new PeerShares(setup.Self, setup.RequestTimeout);
         _downloader = new Downloader(setup, _peers, _effects.Add);
-        _offers = new Offers(setup);
         _choice = new CheckpointChoice(setup);
+        _offers = new Offers(setup, checkpoint => _choice.IsPaused(checkpoint, Now));
     }
 
     private bool IsIdle => _downloader.Current is null && _delivering is null;

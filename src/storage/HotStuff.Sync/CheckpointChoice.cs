@@ -15,6 +15,8 @@ namespace HotStuff.Sync;
 /// </remarks>
 internal sealed class CheckpointChoice(CatchUpSetup setup)
 {
+    private const int MaxPauseFactor = 32;
+
     private Dictionary<ReplicaId, History> _histories = [];
     private (SnapshotAttempt Attempt, Dictionary<ReplicaId, History> Histories)? _completed;
     private int _abandoned;
@@ -38,7 +40,10 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
     {
         _abandoned++;
         foreach (var peer in attempt.OfferedBy)
-            _histories[peer] = new History(_abandoned, _histories.GetValueOrDefault(peer).Spent + (now - attempt.Begun));
+        {
+            var history = _histories.GetValueOrDefault(peer);
+            _histories[peer] = history with { LastAbandoned = _abandoned, Spent = history.Spent + (now - attempt.Begun) };
+        }
     }
 
     /// <summary>Counts a downloaded snapshot as a success, unless <see cref="Reject"/> follows.</summary>
@@ -48,18 +53,37 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
         Reset();
     }
 
-    /// <summary>Counts the last download as abandoned after all. A lost checkpoint may remain the highest offer permanently.</summary>
+    /// <summary>Counts the last download as abandoned after all, and backs off from its checkpoint.</summary>
+    /// <remarks>
+    /// A lost checkpoint may remain the highest offer, or the only one. It is not excluded permanently, because the protocol may admit it
+    /// later. The pause is a multiple of the download's duration, so that retries take little of a narrow link.
+    /// </remarks>
     public void Reject(BlockId root, TimeSpan now)
     {
         if (_completed is not var (attempt, histories) || attempt.Statement.Block != root)
             return;
         (_histories, _completed) = (histories, null);
         Abandon(attempt, now);
+        var factor = Math.Clamp(2 * (PauseOf(attempt.Statement)?.Factor ?? 0), 1, MaxPauseFactor);
+        var pause = new Pause(attempt.Claim, factor, now + (factor * (now - attempt.Begun + setup.RequestTimeout)));
+        foreach (var peer in attempt.OfferedBy)
+            _histories[peer] = _histories[peer] with { Pause = pause };
     }
+
+    /// <summary>Whether the checkpoint was rejected too recently for another attempt.</summary>
+    public bool IsPaused(CheckpointStatement checkpoint, TimeSpan now) => now < PauseOf(checkpoint)?.Until;
 
     public void Reset() => _histories = [];
 
-    private readonly record struct History(int LastAbandoned, TimeSpan Spent);
+    // A rejection says nothing once the end of the checkpoint's epoch has become known.
+    private Pause? PauseOf(CheckpointStatement checkpoint) => _histories.Values
+        .Select(history => history.Pause)
+        .Where(pause => pause?.Rejected.Statement == checkpoint && !pause.Rejected.IsOutdatedBy(setup.History()))
+        .MaxBy(pause => pause!.Until);
+
+    private readonly record struct History(int LastAbandoned, TimeSpan Spent, Pause? Pause);
+
+    private sealed record Pause(CheckpointClaim Rejected, int Factor, TimeSpan Until);
 }
 
 /// <summary>An attempt to download the snapshot of a checkpoint.</summary>

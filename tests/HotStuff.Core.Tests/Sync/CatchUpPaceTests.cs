@@ -104,6 +104,35 @@ public sealed class CatchUpPaceTests
         Assert.Equal(lost.Select(height => Chain[(int)height - 1].Id), run.Discarded);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rejected_snapshot_that_is_the_only_offer_is_fetched_ever_more_rarely_and_delays_no_new_offer(bool isForState)
+    {
+        var run = AllWith(SnapshotAt(350, chunks: 10));
+        var restored = TimeSpan.FromSeconds(60);
+        run.Rejected = [350];
+        run.After(restored, () => Array.ForEach(run.Peers, peer => peer.Snapshots = [SnapshotAt(100, chunks: 10)]));
+
+        var time = isForState ? run.Fetch(new SyncInput.FetchState()) : run.Fetch();
+
+        Assert.Equal(100, run.FetchedSnapshot);
+        Assert.InRange(run.Discarded.Count, 2, 8);
+        Assert.InRange(time, restored, restored + Timeout);
+    }
+
+    [Fact]
+    public void A_snapshot_that_was_rejected_for_ten_minutes_is_installed_within_half_a_minute_once_the_protocol_admits_it()
+    {
+        var run = AllWith(SnapshotAt(350, chunks: 10));
+        var admitted = TimeSpan.FromMinutes(10);
+        run.Rejected = [350];
+        run.After(admitted, () => run.Rejected = []);
+
+        Assert.InRange(run.Fetch(), admitted, admitted + TimeSpan.FromSeconds(30));
+        Assert.Equal(350, run.FetchedSnapshot);
+    }
+
     [Fact]
     public void The_highest_checkpoint_is_taken_although_the_first_two_peers_offer_a_lower_one()
     {

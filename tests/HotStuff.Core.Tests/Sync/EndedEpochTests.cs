@@ -66,5 +66,21 @@ public sealed class EndedEpochTests
         Assert.Equal([BlockAt(576).Id], _run.Discarded);
     }
 
+    [Fact]
+    public void A_snapshot_that_was_rejected_before_its_epochs_end_was_known_is_fetched_again_without_a_pause()
+    {
+        var ended = TimeSpan.FromSeconds(40);
+        _run.Peers[3].Snapshots = _run.Peers[1].Snapshots;
+        _run.Rejected = [300];
+        _run.After(ended, () =>
+        {
+            EndEpoch(renewed: 0);
+            _run.Rejected = [];
+        });
+
+        Assert.InRange(_run.Fetch(), ended, ended + TimeSpan.FromSeconds(1));
+        Assert.Equal(300, _run.FetchedSnapshot);
+    }
+
     private void EndEpoch(int renewed) => _run.Epochs = _run.Epochs.EndAt(Chain[^1], _run.Epochs.Renewing(renewed), TestChain.Of(4).Signers);
 }
