@@ -14,6 +14,7 @@ internal sealed class Disaster(NodeWorld world)
     private readonly SignatureCheck _signatures = new(world);
     private Genesis _distributed = world.Genesis;
     private Backup? _older;
+    private ForgottenObserver? _forgotten;
     private int? _daysAhead;
     private bool _isClientTold;
 
@@ -23,7 +24,8 @@ internal sealed class Disaster(NodeWorld world)
     {
         var copies = new SurvivingCopies(world, Process);
         await copies.AddObserverAsync();
-        var nodes = world.Nodes.Where(node => !node.HasLeft).ToList();
+        _forgotten = world.Plan.ForgetsObserver ? new ForgottenObserver(world, copies.Observer!) : null;
+        var nodes = world.Nodes.Where(node => !node.HasLeft && node != _forgotten?.Node).ToList();
         _signatures.Record(nodes);
         if (world.Plan.RestoresOneFromOlderBackup)
         {
@@ -74,7 +76,10 @@ internal sealed class Disaster(NodeWorld world)
         await Process.Delay(Process.Machine.Dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
         if (world.Chain.Height > backup.Last.Height)
             world.Fail(Checks.Restores, "the restored chain continues without the owners' approval");
+        _forgotten?.KeepBusy(Process, () => SubmitAsync(survivor));
         await world.Operator.SalvageAsync(backup.Certificate);
+        if (_forgotten is not null)
+            await _forgotten.RequireStopAsync(Process);
         if (world.Member is { StartsWithOldDisk: true, Node: var hostile })
         {
             // The disk's epoch has the same number as the one that has just begun.
@@ -95,7 +100,7 @@ internal sealed class Disaster(NodeWorld world)
         world.Workload.Interrupt();
         world.Member?.KeepDisk();
         var starts = nodes.FindAll(node => node != copies.Observer).ConvertAll(node => node.ShutDown(losesPower: true));
-        if (copies.Observer is not { } observer)
+        if (copies.Observer is not { } observer || _forgotten is not null)
             return starts;
         await copies.ReadObserverAsync(observer, backup);
         return [.. starts, observer.ShutDown(losesPower: false)];

@@ -26,7 +26,7 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
     public async Task AddObserverAsync()
     {
         var current = world.Operator.Current;
-        if (!Has(Survivors.Observer))
+        if (!Has(Survivors.Observer) && !world.Plan.ForgetsObserver)
             return;
         Observer = world.Nodes.FirstOrDefault(node => !node.IsByzantine && current.FindObserver(node.Id) is not null);
         if (!current.Observers.IsEmpty)

@@ -98,6 +98,9 @@ internal sealed record NodePlan
     /// <summary>Whether one honest replica is restored from a backup that is <see cref="LostBlocks"/> older than the others'.</summary>
     public bool RestoresOneFromOlderBackup { get; init; }
 
+    /// <summary>Whether an observer keeps running through a disaster, and the restore takes no copy from it.</summary>
+    public bool ForgetsObserver { get; init; }
+
     /// <summary>How many epochs begin after the backup with <see cref="Mishap.LostEpoch"/>.</summary>
     public int LostEpochs { get; init; }
 
