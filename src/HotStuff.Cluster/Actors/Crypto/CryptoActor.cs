@@ -213,6 +213,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
         }
 
+        if (message is ProtocolMessage && outcome.Refusal is Refusal.BadSignature && frame.Source?.Peer is { } sender)
+            _setup.Counters.Peers.HeardBadSignature(sender, _setup.Time.GetTimestamp());
         if (outcome.Refusal is Refusal.BadSignature)
             frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;

@@ -19,6 +19,8 @@ internal sealed class ReplicaEpochs(
     Action<CurrentEpoch> begun,
     Action refreshPeers) : IReplicaEpochs
 {
+    public const string IfRestoreMissed = "if the members confirm a restore that this node missed, move its data directory away";
+
     private static readonly TimeSpan WitnessPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(10);
 
@@ -56,7 +58,7 @@ internal sealed class ReplicaEpochs(
         .Select(second => (End: second, Witnesses: _histories.WitnessesOf(second, peers)))
         .Where(second => Choice.Judge(second.End, second.Witnesses) != SecondEnd.Unconfirmed)
         .Select(second => $"{string.Join(", ", second.Witnesses.Select(peer => Owners().Label(peer)))} have another history after epoch "
-            + $"{second.End.End.Epoch.Number}: if the members confirm a restore that this node missed, move its data directory away")
+            + $"{second.End.End.Epoch.Number}: {IfRestoreMissed}")
         .FirstOrDefault();
 
     public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current

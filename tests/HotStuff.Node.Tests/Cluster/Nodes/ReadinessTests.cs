@@ -69,6 +69,28 @@ public sealed class ReadinessTests
             Assert.True(await frames.MoveNextAsync());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task A_node_suspects_a_restore_if_it_cannot_verify_more_than_f_validators_whether_or_not_they_are_connected(int connected)
+    {
+        await using var nodes = new TestNodes(4);
+        var node = await nodes.StartAsync(0);
+        await Eventually.Holds(async () => await node.ReportAsync(withDigest: false, default) is { Protocol: not null, Busy: null });
+        var alone = await node.ReportAsync(withDigest: false, default);
+        var report = alone with
+        {
+            Status = alone.Status with { PeersProven = connected },
+            Protocol = alone.Protocol! with { IsRemembering = false },
+        };
+
+        Assert.Equal(connected == 0 ? ReplicaCondition.TooFewPeers : ReplicaCondition.Ready, With(1, 4).Condition);
+        Assert.Equal($"r1, r2 send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}", With(1, 2).Reason);
+
+        Readiness With(params int[] senders) =>
+            Readiness.Of(node, report with { Unverifiable = [.. senders.Select(index => new ReplicaId(index))] });
+    }
+
     private static async Task AssertNoQuorumWithAsync(ReplicaNode node, ReplicaId onlyPeer)
     {
         await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Peers.Keys.SequenceEqual([onlyPeer]));

@@ -101,6 +101,24 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
+    public void A_bad_signature_is_held_against_the_peer_whose_connection_carried_it_for_a_minute()
+    {
+        var time = new ManualTime();
+        var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
+        Introduce(actor);
+        var valid = Encoded(Validators.Vote(1, _block));
+        var invalid = WireEncoder.Encode(Validators.FirstProposal() with { Signature = Validators.Signers[2].Sign([1, 2, 3]) });
+
+        actor.Tell(new InboundFrame(valid.Manifest, valid.Bytes) { Source = new RecordedSource { Peer = new(1) } });
+        actor.Tell(new InboundFrame(invalid.Manifest, invalid.Bytes) { Source = new RecordedSource() });
+        actor.Tell(new InboundFrame(invalid.Manifest, invalid.Bytes) { Source = new RecordedSource { Peer = new(3) } });
+
+        Assert.Equal([new ReplicaId(3)], _counters.Peers.Unverifiable(time));
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(_counters.Peers.Unverifiable(time));
+    }
+
+    [Fact]
     public void A_bad_signature_is_counted_and_goes_no_further()
     {
         var vote = Validators.Vote(1, _block);
