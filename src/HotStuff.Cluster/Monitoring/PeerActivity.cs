@@ -20,7 +20,9 @@ internal sealed class PeerActivity
 
     public void HeardBadSignature(ReplicaId peer, long timestamp) => _badSignatureAt[peer] = timestamp;
 
-    /// <summary>The peers that have recently sent a message whose signature does not verify.</summary>
+    public void ForgetBadSignatures() => _badSignatureAt.Clear();
+
+    /// <summary>The peers that have this epoch's keys, but have recently sent a message whose signature does not verify.</summary>
     public List<ReplicaId> Unverifiable(TimeProvider time) =>
         [.. _badSignatureAt.Where(bad => time.GetElapsedTime(bad.Value) < Recent).Select(bad => bad.Key).Order()];
 

@@ -92,6 +92,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             case CurrentEpoch current:
                 _setup = _setup with { Verifier = current.Verifier, Epoch = current.Configuration.Epoch };
                 _certified = default;
+                _setup.Counters.Peers.ForgetBadSignatures();
                 foreach (var early in _early.Values.Where(early => early.Message.Epoch == _setup.Epoch))
                     Deliver(Checked(early.Message, early));
                 _early.Clear();
@@ -213,10 +214,12 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
         }
 
-        if (message is ProtocolMessage && outcome.Refusal is Refusal.BadSignature && frame.Source?.Peer is { } sender)
-            _setup.Counters.Peers.HeardBadSignature(sender, _setup.Time.GetTimestamp());
-        if (outcome.Refusal is Refusal.BadSignature)
-            frame.Source?.Refuse(TransportRefusal.Forged);
+        if (outcome.Refusal is not Refusal.BadSignature)
+            return outcome;
+        // An honest peer that catches up through this epoch may have only the keys of a later one.
+        if (message is ProtocolMessage && frame.Source?.Proof is { } sender && sender.IsValidWith(_setup.Verifier.Identities))
+            _setup.Counters.Peers.HeardBadSignature(sender.Replica, _setup.Time.GetTimestamp());
+        frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;
     }
 

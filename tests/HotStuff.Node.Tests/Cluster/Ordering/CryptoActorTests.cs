@@ -100,22 +100,34 @@ public sealed class CryptoActorTests : ActorTests
         Assert.False(_counters.Peers.IsSilent(peer, peers: 3, time));
     }
 
-    [Fact]
-    public void A_bad_signature_is_held_against_the_peer_whose_connection_carried_it_for_a_minute()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_bad_signature_is_held_against_a_peer_with_this_epochs_key_for_a_minute_or_until_the_epoch_ends(bool ends)
     {
         var time = new ManualTime();
         var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
         Introduce(actor);
-        var valid = Encoded(Validators.Vote(1, _block));
         var invalid = WireEncoder.Encode(Validators.FirstProposal() with { Signature = Validators.Signers[2].Sign([1, 2, 3]) });
 
-        actor.Tell(new InboundFrame(valid.Manifest, valid.Bytes) { Source = new RecordedSource { Peer = new(1) } });
-        actor.Tell(new InboundFrame(invalid.Manifest, invalid.Bytes) { Source = new RecordedSource() });
-        actor.Tell(new InboundFrame(invalid.Manifest, invalid.Bytes) { Source = new RecordedSource { Peer = new(3) } });
+        Send(Encoded(Validators.Vote(1, _block)), ConnectionOf(1, key: 1));
+        Send(invalid, new RecordedSource());
+        Send(invalid, ConnectionOf(2, key: 0));
+        Send(invalid, ConnectionOf(9, key: 0));
+        Send(invalid, ConnectionOf(3, key: 3));
 
         Assert.Equal([new ReplicaId(3)], _counters.Peers.Unverifiable(time));
-        time.Advance(TimeSpan.FromMinutes(1));
+        var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
+        if (ends)
+            actor.Tell(new CurrentEpoch(next, new MessageVerifier(Validators.Genesis), Validators.Signers[0]));
+        else
+            time.Advance(TimeSpan.FromMinutes(1));
         Assert.Empty(_counters.Peers.Unverifiable(time));
+
+        void Send(OutboundFrame frame, RecordedSource source) => actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = source });
+
+        static RecordedSource ConnectionOf(int peer, int key) =>
+            new() { Peer = new(peer), Proof = new IdentityProof(new(peer), new byte[] { 7 }, Validators.Signers[key].Sign([7])) };
     }
 
     [Fact]
@@ -556,6 +568,8 @@ public sealed class CryptoActorTests : ActorTests
         public int Checked => Volatile.Read(ref _checked);
 
         public ReplicaId? Peer => new ReplicaId(2);
+
+        public IdentityProof? Proof => null;
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
