@@ -42,6 +42,10 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         if (protocol.Dispute is { } dispute)
             return new($"{dispute}");
         var committee = node.Configuration.Committee;
+        // On an overloaded link this may be the only sign of a restore, because the reminders wait behind blocks.
+        var senders = report.Unverifiable.Where(committee.Contains).Select(sender => node.Owners.Label(sender)).ToList();
+        if (senders.Count >= committee.OneHonest)
+            return new($"{string.Join(", ", senders)} send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}");
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
         if (node is IEpochNode { IsRemoved: true })
             return new($"it was removed from the chain, and receives no more blocks", NotInEpoch);
@@ -51,7 +55,7 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         var needed = isObserver ? committee.OneHonest : committee.Quorum - 1;
         if (status.PeersProven < needed)
         {
-            return OfSignatures(node, report) ?? new(
+            return new(
                 $"{status.PeersProven} peers have proven who they are, {needed} are needed; check that they run and can dial this node",
                 TooFewPeers);
         }
@@ -78,7 +82,7 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
             return new($"its state machine has been busy for {busy.For.TotalSeconds:0} s", NoProgress);
         if (report.Stalled is { } stalled)
             return new($"commands have waited for {stalled.TotalSeconds:0} s, and nothing was committed", Stalled);
-        return OfSignatures(node, report) ?? Ready;
+        return Ready;
     }
 
     /// <summary>Whether the replica has skipped to the views of a salvage, from which only the next epoch leads back.</summary>
@@ -91,18 +95,5 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         var heard = committee.Members.Count(member => member == node.Self || report.Hears(member));
         var own = Of(node, report);
         return own.IsReady && committee.Contains(node.Self) && heard < committee.Quorum ? SilentPeers : own.Condition;
-    }
-
-    /// <summary>
-    /// Null unless the signatures of f+1 validators fail, so also those of an honest one. On an overloaded link, this may be the only
-    /// sign of a restore, because the reminders wait behind blocks until this node closes the connection.
-    /// </summary>
-    private static Readiness? OfSignatures(IOperatedNode node, NodeReport report)
-    {
-        var committee = node.Configuration.Committee;
-        var senders = report.Unverifiable.Where(committee.Contains).Select(sender => node.Owners.Label(sender)).ToList();
-        return senders.Count < committee.OneHonest
-            ? null
-            : new($"{string.Join(", ", senders)} send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}");
     }
 }

@@ -70,9 +70,11 @@ public sealed class ReadinessTests
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(3)]
-    public async Task A_node_suspects_a_restore_if_it_cannot_verify_more_than_f_validators_whether_or_not_they_are_connected(int connected)
+    [InlineData(0, false, nameof(ReplicaCondition.TooFewPeers))]
+    [InlineData(3, false, nameof(ReplicaCondition.Ready))]
+    [InlineData(3, true, nameof(ReplicaCondition.Stalled))]
+    public async Task A_node_that_cannot_verify_more_than_f_validators_suspects_a_restore_instead_of_naming_a_symptom(
+        int connected, bool isStalled, string otherwise)
     {
         await using var nodes = new TestNodes(4);
         var node = await nodes.StartAsync(0);
@@ -82,9 +84,10 @@ public sealed class ReadinessTests
         {
             Status = alone.Status with { PeersProven = connected },
             Protocol = alone.Protocol! with { IsRemembering = false },
+            Stalled = isStalled ? TimeSpan.FromMinutes(1) : null,
         };
 
-        Assert.Equal(connected == 0 ? ReplicaCondition.TooFewPeers : ReplicaCondition.Ready, With(1, 4).Condition);
+        Assert.Equal(otherwise, With(1, 4).Condition.ToString());
         Assert.Equal($"r1, r2 send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}", With(1, 2).Reason);
 
         Readiness With(params int[] senders) =>
