@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>When each peer last sent a protocol message over its own authenticated connection. Thread-safe.</summary>
+/// <summary>When each peer last sent a valid or an invalid protocol message over its own authenticated connection. Thread-safe.</summary>
 /// <remarks>A peer that is paused or hangs keeps its connection, so only this silence reveals it.</remarks>
 internal sealed class PeerActivity
 {
@@ -22,7 +22,7 @@ internal sealed class PeerActivity
 
     public void ForgetBadSignatures() => _badSignatureAt.Clear();
 
-    /// <summary>The peers that have this epoch's keys, but have recently sent a message whose signature does not verify.</summary>
+    /// <summary>The peers that have this epoch's keys, but have recently sent a proposal whose signature does not verify.</summary>
     public List<ReplicaId> Unverifiable(TimeProvider time) =>
         [.. _badSignatureAt.Where(bad => time.GetElapsedTime(bad.Value) < Recent).Select(bad => bad.Key).Order()];
 

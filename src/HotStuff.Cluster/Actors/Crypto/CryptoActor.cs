@@ -216,9 +216,14 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
         if (outcome.Refusal is not Refusal.BadSignature)
             return outcome;
-        // An honest peer that catches up through this epoch may have only the keys of a later one.
-        if (message is ProtocolMessage && frame.Source?.Proof is { } sender && sender.IsValidWith(_setup.Verifier.Identities))
+        // An honest peer that catches up through this epoch may have only later keys. Its connection shows which identity key it has, but
+        // not which BLS share, so only proposals count.
+        if (message is ProtocolMessage { Message: Proposal }
+            && frame.Source?.Proof is { } sender && sender.IsValidWith(_setup.Verifier.Identities))
+        {
             _setup.Counters.Peers.HeardBadSignature(sender.Replica, _setup.Time.GetTimestamp());
+        }
+
         frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;
     }

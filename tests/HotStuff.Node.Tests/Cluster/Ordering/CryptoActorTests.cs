@@ -103,14 +103,16 @@ public sealed class CryptoActorTests : ActorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_bad_signature_is_held_against_a_peer_with_this_epochs_key_for_a_minute_or_until_the_epoch_ends(bool ends)
+    public void A_proposals_bad_signature_is_held_against_a_peer_with_this_epochs_key_for_a_minute_or_until_the_epoch_ends(bool ends)
     {
         var time = new ManualTime();
         var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
         Introduce(actor);
         var invalid = WireEncoder.Encode(Validators.FirstProposal() with { Signature = Validators.Signers[2].Sign([1, 2, 3]) });
 
-        Send(Encoded(Validators.Vote(1, _block)), ConnectionOf(1, key: 1));
+        var vote = Validators.Vote(1, _block);
+        Send(Encoded(vote), ConnectionOf(1, key: 1));
+        Send(Encoded(vote with { Share = vote.Share with { Signature = Validators.Vote(2, _block).Share.Signature } }), ConnectionOf(1, key: 1));
         Send(invalid, new RecordedSource());
         Send(invalid, ConnectionOf(2, key: 0));
         Send(invalid, ConnectionOf(9, key: 0));
