@@ -14,7 +14,7 @@ public sealed class ChainPoller(IHotStuffClient client)
     // single steps, the reader also requests the replicas' status.
     private const int MaxSingleSteps = 32;
 
-    // Long enough for a distant client. A silent replica makes the request last this long, so the reader does not wait for it.
+    // Long enough for a distant client.
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
@@ -93,7 +93,8 @@ public sealed class ChainPoller(IHotStuffClient client)
     /// <summary>A height that an honest replica has reached. Unlike that of a query, faulty replicas cannot keep it low.</summary>
     internal static async Task<Height> RecentHeightAsync(IHotStuffClient client, CancellationToken cancellation)
     {
-        var replicas = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);
+        var replicas = await (ClientCapabilities.Of(client).StatusOfQuorum(StatusBound, cancellation)
+            ?? client.StatusAsync(includeDigest: false, StatusBound, cancellation));
         return replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
     }
 

@@ -36,6 +36,10 @@ public sealed class ClientCapabilities
     /// <inheritdoc cref="Subscriptions.TryOpen"/>
     internal Func<byte[], Height, Subscription?> TrySubscribe { get; init; } = (_, _) => null;
 
+    /// <inheritdoc cref="QuerySender.StatusOfQuorumAsync"/>
+    /// <remarks>The function returns null if only <see cref="IHotStuffClient.StatusAsync"/> can tell.</remarks>
+    internal Func<TimeSpan, CancellationToken, Task<IReadOnlyList<NodeStatus?>>?> StatusOfQuorum { get; init; } = (_, _) => null;
+
     /// <summary>The last exception of the rules, if they run in this process.</summary>
     internal Func<Exception?> LastFailure { get; init; } = () => null;
 

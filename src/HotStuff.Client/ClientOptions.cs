@@ -64,14 +64,16 @@ public sealed record ClientOptions
     public int MaxBatchBytes { get; init; } = 255 * 1024;
 
     /// <summary>
-    /// Minimum timeout after which an unanswered batch or query is retried. It doubles with each timeout, up to eight times this value.
+    /// Minimum timeout after which an unanswered batch is retried. It doubles with each timeout, up to eight times this value.
     /// Where all answers are slow, the timeout is three times their latency, up to half of <see cref="OverallTimeout"/>.
     /// </summary>
+    /// <remarks>A query is not retried because it is slow, or waits in a replica's queue.</remarks>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time after which an unanswered command or query fails.</summary>
     /// <remarks>
-    /// Before it is sent, a command may wait up to the same time again for capacity in the window, or for its session to open.
+    /// Before it is sent, a command may wait up to the same time again for capacity in the window, or for its session to open. A query
+    /// may wait three times as long behind this client's earlier queries, while those are being answered.
     /// </remarks>
     public TimeSpan OverallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

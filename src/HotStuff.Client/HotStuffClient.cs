@@ -44,6 +44,8 @@ public sealed class HotStuffClient : IHotStuffClient
         Limits = () => _connection.Epochs.Latest.Limits,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
+        StatusOfQuorum = (timeout, cancellation) =>
+            _connection.Queries.StatusOfQuorumAsync(_connection.Links.Latest, timeout, cancellation),
     };
 
     /// <summary>Whether the latest known epoch has separate authorities.</summary>

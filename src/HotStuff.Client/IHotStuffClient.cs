@@ -54,8 +54,9 @@ public interface IHotStuffClient : IAsyncDisposable
     /// </summary>
     /// <remarks>The bytes must not change before the task completes.</remarks>
     /// <returns>
-    /// Null if no quorum confirmed an answer in time, or if the query was denied or failed. Fall back to <see cref="ReadAsync"/> then.
+    /// Null if no quorum confirms an answer, or if the query was denied or failed. Fall back to <see cref="ReadAsync"/> then.
     /// </returns>
+    /// <exception cref="HotStuffClientException">The replicas were still busy when the query timed out.</exception>
     Task<QueryResult?> TryQueryLatestAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
         Task.FromResult<QueryResult?>(null);
 

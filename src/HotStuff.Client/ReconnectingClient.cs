@@ -41,6 +41,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
+        StatusOfQuorum = (timeout, cancellation) => _client?.Capabilities.StatusOfQuorum(timeout, cancellation),
     };
 
     /// <inheritdoc/>

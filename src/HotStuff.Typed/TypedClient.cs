@@ -19,6 +19,7 @@ public sealed class TypedClient
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
+    private readonly OrderedReads _orderedReads;
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -29,6 +30,8 @@ public sealed class TypedClient
         _client = client;
         _clock = ClientCapabilities.Of(client).Clock;
         _submitter = new Submitter(client);
+        var runtime = ClientCapabilities.Of(client).Runtime;
+        _orderedReads = new OrderedReads(runtime.Time, runtime);
     }
 
     /// <summary>
@@ -83,7 +86,7 @@ public sealed class TypedClient
     /// <summary>Performs a linearizable read: the query sees every command that completed before it.</summary>
     /// <remarks>
     /// It usually takes one round trip and no block. It is ordered like a command if it uses <c>Now</c>, if a timer is due, or if the
-    /// replicas do not agree in time. Under a history quota, it first waits for the hosts to run a due timer.
+    /// replicas do not agree. Under a history quota, it first waits for the hosts to run a due timer.
     /// </remarks>
     public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
@@ -271,7 +274,9 @@ public sealed class TypedClient
     private async Task<(TAnswer Answer, long LastChange, Receipt? Receipt)> OrderAsync<TAnswer>(
         IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
     {
-        var (answer, receipt) = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, withReceipt, cancellation);
+        var bytes = BytesOf(query);
+        var (answer, receipt) = await _orderedReads.RunAsync(
+            () => _submitter.SubmitAsync(bytes, query.GetType().Name, Patience, withReceipt, cancellation), Patience, cancellation);
         var body = Responses.BodyOf(answer, query, _client);
         return body.Length < 8
             ? throw Responses.NotTyped()

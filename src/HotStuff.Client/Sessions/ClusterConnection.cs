@@ -165,13 +165,14 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public void LinkUp(ReplicaLink link)
     {
         Commands.LinkUp(link);
-        Queries.LinkUp(link);
+        Queries.LinksChanged();
         TryEnterLaterEpoch();
     }
 
     public void LinkDown(ReplicaLink link)
     {
         Commands.LinkDown(link);
+        Queries.LinksChanged();
         Subscriptions.LinkDown(link);
         if (Refused(ClientProtocol.Refused.Types.Reason.WrongChain) is { } chain)
             _enough.TrySetException(Failures.WrongChain(_options.Genesis.ChainId, chain));

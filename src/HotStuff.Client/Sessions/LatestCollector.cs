@@ -10,7 +10,7 @@ namespace HotStuff.Client.Sessions;
 /// </remarks>
 /// <param name="replicas">The validators of the client's epoch.</param>
 /// <param name="digest">The <see cref="ConnectionStatements.LatestQuery"/> that an answer must carry.</param>
-internal sealed class LatestCollector(EpochLinks replicas, ByteString digest) : ResponseCollector<QueryReply, QueryResult?>(replicas)
+internal sealed class LatestCollector(EpochLinks replicas, ByteString digest) : QueryReplyCollector<QueryResult?>(replicas)
 {
     // The answers, grouped by result. Each group is sorted by descending height.
     private readonly List<List<QueryResult>> _groups = [];

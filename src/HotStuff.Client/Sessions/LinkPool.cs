@@ -270,8 +270,7 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
         && WireValues.History(welcome.HistoryId) != configuration.Limits.HistoryId;
 
     /// <summary>Whether f+1 links, and so one to an honest replica, are in the middle of a transfer.</summary>
-    public bool AreTransferring(ReplicaSet except = default) =>
-        all.Where((link, position) => link.IsTransferring && !except.Contains(position)).Count() >= Committee.OneHonest;
+    public bool AreTransferring() => all.Count(link => link.IsTransferring) >= Committee.OneHonest;
 
     /// <summary>The link's committee position; negative if absent.</summary>
     public int PositionOf(ReplicaLink link) =>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
@@ -10,25 +9,20 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Requests that bypass consensus, such as queries and status.</summary>
 internal sealed class QuerySender(ClientOptions options, LinkPool links)
 {
+    // A query that waits behind others of this client fails after this many times OverallTimeout, even if their queue advances.
+    private const int TimeoutsInQueue = 4;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
-    // After a linearizable query has timed out, none is tried for this many of its timeouts. Silent replicas thus delay only some reads.
-    private const int TimeoutsInLatestPause = 4;
-
-    // The collector of each open request, by request id.
-    private readonly ConcurrentDictionary<ulong, object> _open = new();
-
-    // Requests that wait longer than ResendAfter. They are also sent on links that connect meanwhile.
-    private readonly ConcurrentDictionary<ulong, (FrameType Type, IMessage Request)> _prolonged = new();
+    private readonly ConcurrentDictionary<ulong, OpenRequest> _open = new();
     private readonly TimeProvider _time = options.TimeProvider;
-    private readonly RetryTimer _timer = new(options);
     private readonly Shortlist _forQueries = new(options.TimeProvider);
     private readonly Shortlist _forLatest = new(options.TimeProvider);
     private ulong _lastId;
+    private ulong _lastDecidedId;
     private int _inFlight;
 
-    // When a linearizable query last timed out; null if none has.
-    private volatile StrongBox<long>? _latestTimedOutAt;
+    private TimeSpan OverallTimeout => ClientOptions.ForTimer(options.OverallTimeout);
 
     /// <exception cref="HotStuffClientException">The query is too long.</exception>
     public static void RequireRoom(ReadOnlyMemory<byte> query, ProtocolLimits limits)
@@ -45,45 +39,43 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     public async Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation)
     {
         var bytes = CheckSize(query);
-        QueryResult? result = null;
-        await RepeatAsync(
-            async wait =>
-            {
-                var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
-                var collector = new QueryCollector(links.Current, atLeast) { Shortlist = _forQueries };
-                result = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
-                return result is not null;
-            },
+        var result = await RepeatAsync<QueryCollector, QueryResult?>(
+            replicas => new QueryCollector(replicas, atLeast),
+            (_, id) => new QueryRequest { Id = id, Query = bytes, LeastHeight = (ulong)atLeast.Number },
+            _forQueries,
             needed => $"the query timed out before {needed} replicas returned the same response",
             cancellation);
         return result!.Value;
     }
 
-    /// <summary>Makes one attempt at a linearizable query. Returns null if the caller must order the read.</summary>
+    /// <summary>
+    /// Makes one attempt at a linearizable query. Returns null if the caller must order the read. That is never because the query is slow
+    /// or queued: as a command, it would run again, and ahead of the other members' commands.
+    /// </summary>
+    /// <exception cref="HotStuffClientException">No quorum has replied in time.</exception>
     public async Task<QueryResult?> TryQueryLatestAsync(
         EpochLinks replicas, ReadOnlyMemory<byte> query, ClientId client, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        // Under a history quota, replicas hold a read for a due timer, and decline it after 1.5 s at most. That must not count as silence.
-        var timeout = ClientOptions.ForTimer(replicas.Configuration.Limits.HistoryQuota is null
-            ? Shorter(options.ResendAfter, options.OverallTimeout) / 2
-            : Shorter(options.ResendAfter, options.OverallTimeout / 4) * 2);
-        if (query.Length > ExecutionRules.MaxQueryBytes(replicas.Configuration.Limits)
-            || replicas.All.Count(link => link.Welcome is { ServesLatest: true }) < replicas.Committee.Quorum
-            || (_latestTimedOutAt is { } last && _time.GetElapsedTime(last.Value) < TimeoutsInLatestPause * timeout))
-        {
+        var quorum = replicas.Committee.Quorum;
+        if (query.Length > ExecutionRules.MaxQueryBytes(replicas.Configuration.Limits) || replicas.All.Count(ServesLatest) < quorum)
             return null;
-        }
 
         var nonce = ConnectionStatements.NewNonce(options.Runtime);
         var request = new QueryRequest { Id = NextId(), Query = UnsafeByteOperations.UnsafeWrap(query), LatestNonce = nonce };
-        var digest = ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query);
-        var collector = new LatestCollector(replicas, digest) { Shortlist = _forLatest };
-        var wait = new Wait(timeout, options.OverallTimeout / 2);
-        var result = await AskAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
-        if (!collector.IsDecided)
-            _latestTimedOutAt = new StrongBox<long>(_time.GetTimestamp());
-        return result;
+        var collector = new LatestCollector(replicas, ConnectionStatements.LatestQuery(replicas.Epoch, client, nonce, request.Query));
+        var deadline = new QueryDeadline(this, request.Id);
+        using var open = Open(request.Id, collector);
+        using var headStart = Ask(collector, FrameType.QueryRequest, request, _forLatest);
+        if (!await AwaitQuorumAsync(collector, deadline, cancellation) && replicas == links.Current)
+            throw Unanswered(_ => $"the read timed out before {quorum} replicas responded");
+        // The missing replicas may all be faulty. Honest ones may be further back in their queues, so they get as long again.
+        if (!collector.IsDecided && replicas == links.Current)
+            await WaitAsync(collector.WhenAnswered(), Longer(deadline.Elapsed, GraceOf(replicas)), cancellation);
+        if (collector.IsDecided)
+            return await TakeResultAsync(collector, request.Id, _forLatest, hadHeadStart: headStart is not null);
+        collector.NoteOverdue();
+        return null;
     }
 
     /// <summary>
@@ -93,19 +85,12 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     public async Task<StateProofContent> ProveAsync(ReadOnlyMemory<byte> key, Height atLeast, CancellationToken cancellation)
     {
         var bytes = CheckSize(key);
-        StateProofContent? proof = null;
-        var checkpoints = 1;
-        await RepeatAsync(
-            async wait =>
-            {
-                var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
-                var collector = new ProofCollector(links.Current, key, atLeast);
-                proof = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, wait, cancellation);
-                // The latest checkpoints differ, so request the previous ones too.
-                if (proof is null && collector.IsProven())
-                    checkpoints = KeyProofValues.MaxCheckpoints;
-                return proof is not null;
-            },
+        var proof = await RepeatAsync<ProofCollector, StateProofContent>(
+            replicas => new ProofCollector(replicas, key, atLeast),
+            // If the latest checkpoints differ, request the previous ones too.
+            (proofs, id) =>
+                new QueryRequest { Id = id, Query = bytes, Checkpoints = proofs.IsProven() ? KeyProofValues.MaxCheckpoints : 1u },
+            shortlist: null,
             needed => $"the request timed out before {needed} replicas proved the key at the same checkpoint",
             cancellation);
         return proof!;
@@ -119,26 +104,49 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         return AskEachAsync<NodeStatus>(new(replicas), FrameType.StatusRequest, request.Id, request, timeout, cancellation);
     }
 
+    /// <summary>Requests each replica's status, but waits only for a quorum, so that no faulty replica delays it.</summary>
+    public Task<IReadOnlyList<NodeStatus?>> StatusOfQuorumAsync(EpochLinks replicas, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var request = new StatusRequest { Id = NextId() };
+        return AskEachAsync<NodeStatus>(
+            new(replicas), FrameType.StatusRequest, request.Id, request, timeout, cancellation, replicas.Committee.Quorum);
+    }
+
     /// <summary>
     /// Requests the heights of a quorum until <paramref name="take"/> is satisfied, which fewer responses may achieve. Throws on timeout.
     /// </summary>
-    public Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take) => RepeatAsync(
-        async wait =>
+    public async Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take)
+    {
+        var (start, timeout) = (_time.GetTimestamp(), options.ResendAfter);
+        for (var pause = Shorter(FirstPause, options.ResendAfter); Left() > TimeSpan.Zero; pause = Shorter(pause * 2, options.ResendAfter))
         {
-            var (replicas, request) = (links.Current, new StatusRequest { Id = NextId() });
-            var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
-            await AskOneRoundAsync(collector, FrameType.StatusRequest, request.Id, request, wait, CancellationToken.None);
-            return take(replicas, collector.Answers());
-        },
-        needed => $"the request timed out before {needed} replicas reported the chain's height",
-        CancellationToken.None);
+            // Unlike a query, a status request costs little, and an overloaded replica may drop it.
+            var (replicas, asked) = (links.Current, _time.GetTimestamp());
+            if (take(replicas, await StatusOfQuorumAsync(replicas, Shorter(timeout, Left()), CancellationToken.None)))
+                return;
+            var took = _time.GetElapsedTime(asked);
+            timeout = Longer(timeout, 2 * took);
+            if (Shorter(pause - took, Left()) is { Ticks: > 0 } rest)
+                await Task.Delay(ClientOptions.ForTimer(rest), _time);
+        }
+
+        throw Unanswered(needed => $"the request timed out before {needed} replicas reported the chain's height");
+
+        TimeSpan Left() => options.OverallTimeout - _time.GetElapsedTime(start);
+    }
 
     /// <summary>Waits until all that f+1 replicas have sent so far has arrived, or until a timeout. Connections keep their order.</summary>
-    public Task DrainAsync(EpochLinks replicas)
+    public async Task DrainAsync(EpochLinks replicas)
     {
-        var (request, wait) = (new StatusRequest { Id = NextId() }, new Wait(options.ResendAfter, options.OverallTimeout));
-        var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.OneHonest);
-        return AskAsync(collector, FrameType.StatusRequest, request.Id, request, wait, CancellationToken.None);
+        var (request, collector) = (new StatusRequest { Id = NextId() }, new PerReplicaCollector<NodeStatus>(replicas));
+        var start = _time.GetTimestamp();
+        using var open = Open(request.Id, collector);
+        Ask(collector, FrameType.StatusRequest, request, shortlist: null);
+        while (!await WaitAsync(collector.WhenAnswered(replicas.Committee.OneHonest), options.ResendAfter, CancellationToken.None))
+        {
+            if (replicas != links.Current || !replicas.AreTransferring() || _time.GetElapsedTime(start) >= options.OverallTimeout)
+                return;
+        }
     }
 
     public Task<IReadOnlyList<EpochProposed?>> ProposeAsync(
@@ -155,10 +163,11 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         return AskEachAsync<AddressNotices>(new(replicas), FrameType.AddressNotices, request.Id, request, timeout, cancellation);
     }
 
-    public void LinkUp(ReplicaLink link)
+    /// <summary>Sends the open requests on new connections, in their order, and stops waiting for replies on lost ones.</summary>
+    public void LinksChanged()
     {
-        foreach (var (type, request) in _prolonged.ToArray().OrderBy(entry => entry.Key).Select(entry => entry.Value))
-            link.TrySend(type, request);
+        foreach (var (_, request) in _open.ToArray().OrderBy(entry => entry.Key))
+            request.Update();
     }
 
     public bool Awaits(QueryReply reply) => Find<QueryReply>(reply.Id) is { IsDecided: false };
@@ -174,6 +183,10 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
+    private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
+
+    private static bool ServesLatest(ReplicaLink link) => link.Welcome is { ServesLatest: true };
+
     private ulong NextId() => Interlocked.Increment(ref _lastId);
 
     /// <summary>Null if the request is over, or expects another type of reply.</summary>
@@ -185,132 +198,115 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         return UnsafeByteOperations.UnsafeWrap(query);
     }
 
-    /// <summary>Retries with exponential backoff. <paramref name="problem"/> builds the timeout message from f+1.</summary>
-    private async Task RepeatAsync(Func<Wait, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
+    /// <summary>Under a history quota, replicas hold a read for a due timer, and decline it after 1.5 s at most.</summary>
+    private TimeSpan GraceOf(EpochLinks replicas) => replicas.Configuration.Limits.HistoryQuota is null
+        ? Shorter(options.ResendAfter, options.OverallTimeout) / 2
+        : Shorter(options.ResendAfter, options.OverallTimeout / 4) * 2;
+
+    /// <summary>
+    /// Asks in rounds until the replies decide. A reply counts whenever it comes. <paramref name="problem"/> builds the timeout message
+    /// from f+1.
+    /// </summary>
+    private async Task<TResult?> RepeatAsync<TCollector, TResult>(
+        Func<EpochLinks, TCollector> collect,
+        Func<TCollector, ulong, QueryRequest> request,
+        Shortlist? shortlist,
+        Func<int, string> problem,
+        CancellationToken cancellation)
+        where TCollector : ResponseCollector<QueryReply, TResult>
     {
-        var (start, timeouts) = (_time.GetTimestamp(), 0);
-        for (var pause = Shorter(FirstPause, options.ResendAfter); ; pause = Shorter(pause * 2, options.ResendAfter))
+        var id = NextId();
+        // Each epoch has its own collector and id.
+        for (var deadline = new QueryDeadline(this, id); deadline.Left() > TimeSpan.Zero; id = NextId())
         {
-            var left = options.OverallTimeout - _time.GetElapsedTime(start);
-            if (left <= TimeSpan.Zero)
-                throw Unanswered(problem);
-            var asked = _time.GetTimestamp();
-            var wait = Shorter(left, _timer.TimeoutAfter(timeouts));
-            if (await ask(new Wait(wait, left)))
+            var (collector, pause, repeatAt) = (collect(links.Current), Shorter(FirstPause, options.ResendAfter), options.ResendAfter);
+            using var open = Open(id, collector);
+            for (; collector.Replicas == links.Current && deadline.Left() > TimeSpan.Zero; pause = Shorter(pause * 2, options.ResendAfter))
             {
-                _timer.RecordLatency(_time.GetElapsedTime(asked));
-                return;
+                var asked = _time.GetTimestamp();
+                if (deadline.Elapsed >= repeatAt && collector.TryForgetSilent())
+                    repeatAt = 2 * deadline.Elapsed;
+                using var headStart = Ask(collector, FrameType.QueryRequest, request(collector, id), shortlist);
+                // The last f replicas may be faulty, so they hold up a round only briefly.
+                if (!await WaitAsync(collector.WhenAnswered(), Shorter(options.ResendAfter, deadline.Left()), cancellation))
+                    await AwaitQuorumAsync(collector, deadline, cancellation);
+                // Time spent waiting for replies counts towards the pause, so a query for the next block is always pending at the replicas.
+                if (!collector.IsDecided)
+                    await WaitAsync(collector.Completion.Task, Shorter(pause - _time.GetElapsedTime(asked), deadline.Left()), cancellation);
+                if (collector.IsDecided)
+                    return await TakeResultAsync(collector, id, shortlist, hadHeadStart: headStart is not null);
             }
-
-            // Late responses do not count. With a fixed timeout, slow replicas would be retried forever, which would slow them further.
-            if (_time.GetElapsedTime(asked) > wait / 2)
-                timeouts++;
-
-            // Time spent waiting for responses counts towards the pause, so a query for the next block is always pending at the replicas.
-            left = Shorter(options.OverallTimeout - _time.GetElapsedTime(start), pause - _time.GetElapsedTime(asked));
-            if (left > TimeSpan.Zero)
-                await Task.Delay(ClientOptions.ForTimer(left), _time, cancellation);
         }
+
+        throw Unanswered(problem);
+    }
+
+    /// <summary>Waits until a quorum has replied, or no reply is needed or expected. False at the deadline, or in a new epoch.</summary>
+    private async Task<bool> AwaitQuorumAsync(OpenRequest request, QueryDeadline deadline, CancellationToken cancellation)
+    {
+        var quorum = request.Replicas.Committee.Quorum;
+        request.NoteOverdue();
+        while (!await WaitAsync(request.WhenAnswered(quorum), Shorter(options.ResendAfter, deadline.Left()), cancellation))
+        {
+            if (request.Replicas != links.Current || deadline.Left() <= TimeSpan.Zero)
+                return false;
+            request.NoteOverdue();
+        }
+
+        return true;
+    }
+
+    private Task<TResult?> TakeResultAsync<TResult>(
+        ResponseCollector<QueryReply, TResult> decided, ulong id, Shortlist? shortlist, bool hadHeadStart)
+    {
+        Volatile.Write(ref _lastDecidedId, id);
+        if (decided.Completion.Task is { IsCompletedSuccessfully: true, Result: not null })
+            shortlist?.Set(decided.Replicas, decided.Answered, renews: !hadHeadStart);
+        return decided.Completion.Task;
     }
 
     private async Task<IReadOnlyList<T?>> AskEachAsync<T>(
-        PerReplicaCollector<T> collector, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
+        PerReplicaCollector<T> collector,
+        FrameType type,
+        ulong id,
+        IMessage request,
+        TimeSpan timeout,
+        CancellationToken cancellation,
+        int enough = int.MaxValue)
         where T : class
     {
-        await AskAsync(collector, type, id, request, new Wait(timeout, timeout), cancellation);
+        using var open = Open(id, collector);
+        Ask(collector, type, request, shortlist: null);
+        await WaitAsync(collector.WhenAnswered(enough), timeout, cancellation);
         return collector.Answers();
     }
 
-    /// <summary>One round of <see cref="RepeatAsync"/>. It waits longer than ResendAfter only while a quorum has not answered.</summary>
-    private async Task<TResult?> AskOneRoundAsync<TReply, TResult>(
-        ResponseCollector<TReply, TResult> collector,
-        FrameType type,
-        ulong id,
-        IMessage request,
-        Wait wait,
-        CancellationToken cancellation)
+    private Registration Open(ulong id, OpenRequest request)
     {
-        if (wait.Timeout <= options.ResendAfter)
-            return await AskAsync(collector, type, id, request, wait, cancellation);
-        var quorum = collector.Replicas.Committee.Quorum;
-        using var lowering = _time.CreateTimer(
-            _ => collector.AwaitAtMost(quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero);
-        _prolonged[id] = (type, request);
-        try
-        {
-            return await AskAsync(collector, type, id, request, wait, cancellation);
-        }
-        finally
-        {
-            _prolonged.TryRemove(id, out _);
-        }
-    }
-
-    /// <summary>Sends a request to the collector's replicas. Returns the collector's result; null on timeout.</summary>
-    private async Task<TResult?> AskAsync<TReply, TResult>(
-        ResponseCollector<TReply, TResult> collector,
-        FrameType type,
-        ulong id,
-        IMessage request,
-        Wait wait,
-        CancellationToken cancellation)
-    {
-        _open[id] = collector;
-        // Concurrent requests share a write, so that their answers can share a signature. A lone one does not wait for the thread pool.
-        var isAlone = Interlocked.Increment(ref _inFlight) == 1;
-        try
-        {
-            using var headStart = Send(collector, link =>
-                (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true })
-                && (isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request)));
-            var result = await WaitAsync(collector, wait, cancellation);
-            if (result is not null)
-                collector.Shortlist?.Set(collector.Replicas, collector.Answered, renews: headStart is null);
-            return result;
-        }
-        catch (TimeoutException)
-        {
-            return default;
-        }
-        finally
-        {
-            _open.TryRemove(id, out _);
-            Interlocked.Decrement(ref _inFlight);
-        }
-    }
-
-    private async Task<TResult?> WaitAsync<TReply, TResult>(
-        ResponseCollector<TReply, TResult> collector, Wait wait, CancellationToken cancellation)
-    {
-        var decided = options.Runtime.Relay(collector.Completion.Task);
-        for (var left = wait.Limit; ; left -= wait.Timeout)
-        {
-            try
-            {
-                return await decided.WaitAsync(ClientOptions.ForTimer(Shorter(wait.Timeout, left)), _time, cancellation);
-            }
-            catch (TimeoutException) when (left > wait.Timeout && collector.Replicas == links.Current && collector.IsInTransit)
-            {
-                // A retry would discard the responses that are on their way, and queue copies behind them.
-            }
-        }
+        _open[id] = request;
+        Interlocked.Increment(ref _inFlight);
+        return new Registration(this, id);
     }
 
     /// <summary>Sends to the shortlist, and returns the timer that asks the others. Without a list, sends to all.</summary>
-    private ITimer? Send<TReply, TResult>(ResponseCollector<TReply, TResult> collector, Func<ReplicaLink, bool> trySend)
+    private ITimer? Ask(OpenRequest open, FrameType type, IMessage request, Shortlist? shortlist)
     {
-        var all = collector.Replicas.All;
-        if (collector.Shortlist?.Of(collector.Replicas) is not { } listed)
-        {
-            collector.AwaitAtMost(all.Count(trySend));
-            return null;
-        }
+        // Concurrent requests share a write, so that their answers can share a signature. A lone one does not wait for the thread pool.
+        var (isAlone, listed) = (Volatile.Read(ref _inFlight) == 1, shortlist?.Of(open.Replicas));
+        open.Ask(
+            link => (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true })
+                && (isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request)),
+            listed);
+        return listed is null ? null : _time.CreateTimer(_ => open.AskOthers(), null, Shortlist.HeadStart, Timeout.InfiniteTimeSpan);
+    }
 
-        var asked = SendTo(isListed: true);
-        collector.AskOthersAfter(asked, () => collector.AwaitAtMost(asked + SendTo(isListed: false)));
-        return _time.CreateTimer(_ => collector.AskOthers(), null, Shortlist.HeadStart, Timeout.InfiniteTimeSpan);
-
-        int SendTo(bool isListed) => all.Where((_, position) => listed.Contains(position) == isListed).Count(trySend);
+    /// <summary>False on timeout.</summary>
+    private async Task<bool> WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellation)
+    {
+        await options.Runtime.Relay(task).WaitAsync(ClientOptions.ForTimer(Longer(timeout, TimeSpan.Zero)), _time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        cancellation.ThrowIfCancellationRequested();
+        return task.IsCompleted;
     }
 
     private HotStuffClientException Unanswered(Func<int, string> problem)
@@ -321,6 +317,30 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             : new HotStuffClientException(ClientFailure.TimedOut, problem(needed));
     }
 
-    /// <summary>The timeout of one attempt, and the limit up to which it is extended while responses are in transit.</summary>
-    private readonly record struct Wait(TimeSpan Timeout, TimeSpan Limit);
+    private readonly struct Registration(QuerySender sender, ulong id) : IDisposable
+    {
+        public void Dispose()
+        {
+            sender._open.TryRemove(id, out _);
+            Interlocked.Decrement(ref sender._inFlight);
+        }
+    }
+
+    /// <summary>A query's OverallTimeout. It starts again whenever a query that is ahead in the replicas' queues is answered.</summary>
+    private sealed class QueryDeadline(QuerySender sender, ulong id)
+    {
+        private readonly long _start = sender._time.GetTimestamp();
+        private ulong _lastDecidedId = Volatile.Read(ref sender._lastDecidedId);
+        private TimeSpan _queued;
+
+        public TimeSpan Elapsed => sender._time.GetElapsedTime(_start);
+
+        public TimeSpan Left()
+        {
+            var (elapsed, decided, timeout) = (Elapsed, Volatile.Read(ref sender._lastDecidedId), sender.OverallTimeout);
+            if (decided != _lastDecidedId && decided < id)
+                (_lastDecidedId, _queued) = (decided, Shorter(elapsed, (TimeoutsInQueue - 1) * timeout));
+            return timeout + _queued - elapsed;
+        }
+    }
 }

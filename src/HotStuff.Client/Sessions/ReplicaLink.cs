@@ -44,6 +44,8 @@ internal sealed class ReplicaLink(
 
     public Deliveries Deliveries { get; } = new();
 
+    public QuerySilence Silence { get; } = new(options);
+
     public ReplyKeys ReplyKeys { get; } = new(options.TimeProvider, options.Runtime);
 
     /// <summary>
@@ -302,6 +304,7 @@ internal sealed class ReplicaLink(
     {
         if (WireValues.Answers(signed) is not { } answers)
             return false;
+        Silence.End();
         if (answers.Any(handler.Queries.Awaits))
         {
             var statement = ConnectionStatements.Answer(_genesis.ChainId, Replica, _nonce, signed.Type, signed.Message.Span);
@@ -373,6 +376,7 @@ internal sealed class ReplicaLink(
                 handler.Rejected(this, rejected);
                 return true;
             case (FrameType.QueryReply, true) when Frame.TryParse(Parsers.QueryReply, bytes, out var reply):
+                Silence.End();
                 handler.QueryAnswered(this, reply);
                 return true;
             case (FrameType.Push, true) when Frame.TryParse(Parsers.Push, bytes, out var push):
@@ -405,6 +409,7 @@ internal sealed class ReplicaLink(
 
         Problem = "connected";
         ReplyKeys.Reset();
+        Silence.End();
         Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
         _lastWelcome = welcome;

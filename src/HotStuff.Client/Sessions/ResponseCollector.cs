@@ -12,101 +12,39 @@ internal interface IOpenRequest<in TReply>
     void Answer(ReplicaLink from, TReply reply);
 }
 
-/// <summary>Collects the replies to one request. Only the first reply of each validator counts. Thread-safe.</summary>
-/// <param name="replicas">The recipients.</param>
-/// <param name="enough">The number of replies that ends the wait without a result, even if more replicas were asked.</param>
-internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue) : IOpenRequest<TReply>
+/// <summary>Collects the replies to one request. In each round, only the first reply of each validator counts. Thread-safe.</summary>
+internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas) : OpenRequest(replicas), IOpenRequest<TReply>
 {
-    private ReplicaSet _answered;
-    private int _awaited = enough;
-    private int _askedFirst;
-    private Action? _askOthers;
-
-    public EpochLinks Replicas => replicas;
-
-    /// <summary>The replicas to ask first; null to ask all at once.</summary>
-    public Shortlist? Shortlist { get; init; }
-
-    /// <summary>The result; null if the replies have decided nothing.</summary>
+    /// <summary>The result, once the replies have decided one.</summary>
     public TaskCompletionSource<TResult?> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public bool IsDecided => Completion.Task.IsCompleted;
-
-    /// <summary>The replicas that replied before the request was decided.</summary>
-    public ReplicaSet Answered
-    {
-        get
-        {
-            lock (Gate)
-                return _answered;
-        }
-    }
-
-    /// <summary>Whether missing replies are probably on their way.</summary>
-    public bool IsInTransit => replicas.AreTransferring(except: Answered);
-
-    protected Lock Gate { get; } = new();
-
-    /// <summary>Runs the action once this many replies have decided nothing. Replies may arrive before this call.</summary>
-    public void AskOthersAfter(int count, Action askOthers)
-    {
-        lock (Gate)
-        {
-            (_askedFirst, _askOthers) = (count, askOthers);
-            if (_answered.Count < count)
-                return;
-        }
-
-        AskOthers();
-    }
-
-    /// <summary>Runs the action of <see cref="AskOthersAfter"/> now, unless it has run or the request is decided.</summary>
-    public void AskOthers()
-    {
-        if (!IsDecided)
-            Interlocked.Exchange(ref _askOthers, null)?.Invoke();
-    }
-
-    /// <summary>Lowers the number of replies that ends the wait without a result. Replies may arrive before this call.</summary>
-    public void AwaitAtMost(int count)
-    {
-        lock (Gate)
-        {
-            _awaited = Math.Min(_awaited, count);
-            EndIfAllAnswered();
-        }
-    }
+    public override bool IsDecided => Completion.Task.IsCompleted;
 
     public void Answer(ReplicaLink from, TReply reply)
     {
-        var position = replicas.PositionOf(from);
+        var position = Replicas.PositionOf(from);
         lock (Gate)
         {
-            if (position < 0 || _answered.Contains(position) || IsDecided)
+            if (!TryNoteReply(position))
                 return;
-            _answered.Add(position);
-            if (!replicas.IsInOtherHistory(from))
+            if (!Replicas.IsInOtherHistory(from))
                 Count(position, reply);
-            EndIfAllAnswered();
-            if (_askOthers is null || _answered.Count < _askedFirst)
-                return;
+            Update();
         }
-
-        AskOthers();
     }
 
-    /// <summary>Counts the reply of the validator at a committee position. Runs under <see cref="Gate"/>.</summary>
+    /// <summary>Counts a validator's reply, in place of its reply in an earlier round. Runs under the gate.</summary>
     protected abstract void Count(int position, TReply reply);
+}
 
-    private void EndIfAllAnswered()
-    {
-        if (_answered.Count >= _awaited)
-            Completion.TrySetResult(default);
-    }
+/// <summary>Collects replies from the replicas' queues of queries.</summary>
+internal abstract class QueryReplyCollector<TResult>(EpochLinks replicas) : ResponseCollector<QueryReply, TResult>(replicas)
+{
+    protected override bool IsAwaited(ReplicaLink link) => !link.Silence.IsSilent || link.IsTransferring;
 }
 
 /// <summary>Collects each replica's reply. The replies need not agree.</summary>
-internal sealed class PerReplicaCollector<T>(EpochLinks replicas, int enough = int.MaxValue) : ResponseCollector<T, T>(replicas, enough)
+internal sealed class PerReplicaCollector<T>(EpochLinks replicas) : ResponseCollector<T, T>(replicas)
     where T : class
 {
     private readonly T?[] _answers = new T?[replicas.Committee.Size];
@@ -122,35 +60,31 @@ internal sealed class PerReplicaCollector<T>(EpochLinks replicas, int enough = i
 }
 
 /// <summary>Collects the replies to a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or equal denials.</summary>
-internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : ResponseCollector<QueryReply, QueryResult?>(replicas)
+internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : QueryReplyCollector<QueryResult?>(replicas)
 {
-    private readonly List<QueryResult> _answers = [];
-    private readonly Denials _denials = new(replicas.Committee);
-    private int _failed;
-    private int _tooLarge;
+    private readonly QueryReply?[] _replies = new QueryReply?[replicas.Committee.Size];
 
     protected override void Count(int position, QueryReply reply)
     {
         // A replica that has missed a salvage still answers from the abandoned state.
         if (Replicas.All[position].ClaimedEpoch < Replicas.Epoch)
             return;
-        var (height, result, needed) = (WireValues.Height(reply.Height), reply.Result.Memory, Replicas.Committee.OneHonest);
+        var isUsable = reply.Outcome == QueryReply.Types.Outcome.Failed || WireValues.Height(reply.Height) >= atLeast;
+        _replies[position] = isUsable ? reply : null;
+        var alike = _replies.OfType<QueryReply>().Where(other => other.Outcome == reply.Outcome).ToList();
+        var needed = Replicas.Committee.OneHonest;
         switch (reply.Outcome)
         {
-            case QueryReply.Types.Outcome.Failed:
-                _tooLarge += result.Span.SequenceEqual(QueryFailures.AnswerTooLarge.Span) ? 1 : 0;
-                if (++_failed >= needed)
-                    Completion.TrySetException(_tooLarge >= needed ? Failures.AnswerTooLarge() : Failures.Query());
+            case QueryReply.Types.Outcome.Failed when alike.Count >= needed:
+                var tooLarge = alike.Count(other => other.Result.Span.SequenceEqual(QueryFailures.AnswerTooLarge.Span));
+                Completion.TrySetException(tooLarge >= needed ? Failures.AnswerTooLarge() : Failures.Query());
                 break;
-            case QueryReply.Types.Outcome.Denied when height >= atLeast:
-                if (_denials.Add(reply.Result) is { } denied)
-                    Completion.TrySetException(denied);
+            case QueryReply.Types.Outcome.Denied when Denials.FailureOf(alike, Replicas.Committee) is { } denied:
+                Completion.TrySetException(denied);
                 break;
-            case QueryReply.Types.Outcome.Answered when height >= atLeast:
-                _answers.Add(new QueryResult(result, height));
-                var same = _answers.FindAll(answer => answer.Result.Span.SequenceEqual(result.Span));
-                if (same.Count >= needed)
-                    Completion.TrySetResult(same.MinBy(answer => answer.Height));
+            case QueryReply.Types.Outcome.Answered when alike.FindAll(other => other.Result == reply.Result) is var same
+                && same.Count >= needed:
+                Completion.TrySetResult(new QueryResult(reply.Result.Memory, same.Min(other => WireValues.Height(other.Height))));
                 break;
         }
     }
@@ -161,11 +95,11 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
 /// The result does not yet include the proofs of the epoch changes (handovers).
 /// </summary>
 internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
-    : ResponseCollector<QueryReply, StateProofContent>(replicas)
+    : QueryReplyCollector<StateProofContent>(replicas)
 {
     private readonly List<(byte[] Statement, StateProofContent Proof)> _proofs = [];
-    private readonly Denials _denials = new(replicas.Committee);
-    private int _lacking;
+    private readonly QueryReply?[] _denials = new QueryReply?[replicas.Committee.Size];
+    private ReplicaSet _lacking;
 
     /// <summary>Whether f+1 replicas sent a valid proof for the key, at any checkpoint.</summary>
     public bool IsProven()
@@ -176,10 +110,13 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
 
     protected override void Count(int position, QueryReply reply)
     {
+        _denials[position] = null;
+        _lacking.Remove(position);
         if (reply.Outcome == QueryReply.Types.Outcome.Denied)
         {
             // Count a denial only from a state of the required height, because a lagging replica may not know the client's grant.
-            if (WireValues.Height(reply.Height) >= atLeast && _denials.Add(reply.Result) is { } denied)
+            _denials[position] = WireValues.Height(reply.Height) >= atLeast ? reply : null;
+            if (Denials.FailureOf([.. _denials.OfType<QueryReply>()], Replicas.Committee) is { } denied)
                 Completion.TrySetException(denied);
             return;
         }
@@ -188,7 +125,9 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
             && Frame.TryParse(Parsers.KeyProofs, new ReadOnlySequence<byte>(reply.Result.Memory), out var read) ? read : null;
         foreach (var proof in answer?.Proofs.Take(KeyProofValues.MaxCheckpoints) ?? [])
             AddIfValid(Replicas.Committee.MemberAt(position), proof);
-        if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing } && ++_lacking >= Replicas.Committee.Quorum)
+        if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing })
+            _lacking.Add(position);
+        if (_lacking.Count >= Replicas.Committee.Quorum)
             Completion.TrySetException(Failures.NoProof(answer?.Lack, Replicas.Configuration.Limits));
     }
 

@@ -1,6 +1,6 @@
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Decides how long a batch or query waits for its answer before it is retried. Thread-safe.</summary>
+/// <summary>Decides how long a batch waits for its answer before it is retried. Thread-safe.</summary>
 /// <remarks>
 /// Retries only add load to a slow chain, so the timeout follows the minimum of the recent latencies. A faulty replica cannot inflate the
 /// minimum, because the next requests use other replicas.

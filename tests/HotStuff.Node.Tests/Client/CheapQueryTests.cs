@@ -114,6 +114,8 @@ public sealed class CheapQueryTests : IAsyncLifetime
         _replicaTime.Advance(ReplyKey.UsedFor);
         var held = new TaskCompletionSource<Action>(TaskCreationOptions.RunContinuationsAsynchronously);
         _cluster[0].OnAnswer = held.SetResult;
+        if (isNeeded)
+            _cluster[2].OnQuery = _cluster[3].OnQuery = _ => null;
         var asked = _client.QueryAsync(Query);
         var send = await held.Task.Soon();
         if (!isNeeded)

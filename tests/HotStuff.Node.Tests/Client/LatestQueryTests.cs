@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
@@ -75,19 +76,82 @@ public sealed class LatestQueryTests
     }
 
     [Fact]
-    public async Task Silent_replicas_delay_one_read_and_the_next_ones_are_ordered_at_once_for_a_while()
+    public async Task A_queued_read_runs_once_and_is_not_ordered()
     {
-        var (time, resendAfter) = (new ManualTime(), TimeSpan.FromSeconds(1));
+        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
+        await using var client = await QueryTests.ConnectAsync(cluster, time);
+        var read = client.TryQueryLatestAsync(Query);
+
+        await QueryTests.PassAsync(client, time, seconds: 25);
+        Assert.Equal(4, held.Count);
+        foreach (var send in held.Take(3))
+            send();
+
+        Assert.NotNull(await read.Soon());
+    }
+
+    [Fact]
+    public async Task A_read_that_is_still_queued_at_the_timeout_fails_instead_of_being_ordered()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnQuery = _ => null);
+        await using var client = await QueryTests.ConnectAsync(cluster, time);
+        var read = client.TryQueryLatestAsync(Query);
+
+        await QueryTests.PassAsync(client, time, seconds: 35);
+
+        Assert.Equal(ClientFailure.TimedOut, (await Assert.ThrowsAsync<HotStuffClientException>(() => read.Soon())).Reason);
+    }
+
+    [Fact]
+    public async Task A_replica_that_is_further_back_in_its_queue_is_waited_for_beside_a_silent_one()
+    {
+        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        await using var cluster = await StartAsync();
+        (cluster[2].OnAnswer, cluster[3].OnQuery) = (held.Enqueue, _ => null);
+        await using var client = await QueryTests.ConnectAsync(cluster, time);
+        var reads = Enumerable.Range(0, 8).Select(_ => client.TryQueryLatestAsync(Query)).ToList();
+
+        foreach (var (index, read) in reads.Index())
+        {
+            await QueryTests.PassAsync(client, time, seconds: 2);
+            held.ElementAt(index)();
+            Assert.NotNull(await read.Soon());
+        }
+    }
+
+    [Fact]
+    public async Task A_silent_replica_briefly_delays_a_read_that_the_others_cannot_confirm()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        (cluster[2].OnQuery, cluster[3].OnQuery) = (query => (Height.Genesis, query), _ => null);
+        await using var client = await QueryTests.ConnectAsync(cluster, time);
+        var read = client.TryQueryLatestAsync(Query);
+
+        await QueryTests.PassAsync(client, time, seconds: 4);
+
+        Assert.Null(await read.Soon());
+    }
+
+    [Fact]
+    public async Task Replicas_that_stay_silent_delay_one_read_and_are_not_waited_for_until_they_answer()
+    {
+        var time = new ManualTime();
         await using var cluster = await StartAsync();
         cluster[0].OnQuery = cluster[1].OnQuery = query => query.IsEmpty ? null : (new Height(7), query);
-        await using var client = await cluster.ConnectToAllAsync(options => options with { TimeProvider = time, ResendAfter = resendAfter });
-
+        await using var client = await QueryTests.ConnectAsync(cluster, time);
         var unanswered = client.TryQueryLatestAsync(default);
-        time.Advance(resendAfter / 2);
+
+        await QueryTests.PassAsync(client, time, seconds: 15);
 
         Assert.Null(await unanswered.Soon());
-        Assert.Null(await client.TryQueryLatestAsync(Query).Soon());
-        time.Advance(2 * resendAfter);
+        Assert.Null(await client.TryQueryLatestAsync(default).Soon());
+        await client.TryQueryLatestAsync(Query).Soon();
+        await QueryTests.PassAsync(client, time, seconds: 0);
         Assert.NotNull(await client.TryQueryLatestAsync(Query).Soon());
     }
 

@@ -63,18 +63,86 @@ public abstract class QueryTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Replicas_that_are_slower_than_ResendAfter_get_more_time_for_a_query()
+    public async Task A_slow_query_runs_once_on_each_replica_and_its_late_replies_count()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         await using var client = await ConnectAsync(cluster, time);
-        var (asked, held) = await HoldTwoRoundsAsync(cluster, client, time);
+        var (asked, held) = await HoldAsync(cluster, client);
 
-        time.Advance(1.5 * ResendAfter);
-        foreach (var send in held.Take(8))
+        await PassAsync(client, time, seconds: 25);
+        Assert.Equal(4, held.Count);
+        foreach (var send in held.Take(2))
             send();
 
         Assert.Equal(Query, (await asked.Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task A_slow_replica_is_not_asked_again_when_the_others_are_and_its_reply_counts()
+    {
+        var (time, held, rounds) = (new ManualTime(), new ConcurrentQueue<Action>(), 0);
+        await using var cluster = await StartAsync();
+        cluster[0].OnQuery = _ => (new Height(1), new[] { (byte)Math.Sign(Interlocked.Increment(ref rounds)) });
+        cluster[1].OnQuery = _ => (new Height(1), new byte[] { 2 });
+        cluster[2].OnQuery = _ => (new Height(1), new byte[] { 3 });
+        cluster[3].OnQuery = _ => (new Height(1), new byte[] { 1 });
+        cluster[3].OnAnswer = held.Enqueue;
+        await using var client = await ConnectAsync(cluster, time);
+        var asked = client.QueryAsync(Query);
+
+        await PassAsync(client, time, seconds: 3);
+        await Eventually.Holds(() => rounds > 1, "a second round");
+        Assert.Single(held)();
+
+        Assert.Equal([1], (await asked.Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task Replicas_that_drop_a_query_do_not_keep_the_others_from_being_asked_again()
+    {
+        var (time, asked) = (new ManualTime(), new int[2]);
+        await using var cluster = await StartAsync();
+        cluster[2].OnQuery = cluster[3].OnQuery = _ => null;
+        foreach (var (index, replica) in cluster.Replicas.Take(2).Index())
+            replica.OnQuery = _ => (new Height(1), new[] { asked[index]++ == 0 ? (byte)index : (byte)50 });
+        await using var client = await ConnectAsync(cluster, time);
+        var answer = client.QueryAsync(Query);
+
+        await PassAsync(client, time, seconds: 20);
+
+        Assert.Equal([50], (await answer.Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task A_query_does_not_time_out_while_the_queries_ahead_of_it_are_being_answered()
+    {
+        var (time, held) = (new ManualTime(), new[] { new ConcurrentQueue<Action>(), new ConcurrentQueue<Action>() });
+        await using var cluster = await StartAsync();
+        cluster[2].OnQuery = cluster[3].OnQuery = _ => null;
+        (cluster[0].OnAnswer, cluster[1].OnAnswer) = (held[0].Enqueue, held[1].Enqueue);
+        await using var client = await ConnectAsync(cluster, time);
+        var asked = Enumerable.Range(0, 4).Select(_ => client.QueryAsync(Query)).ToList();
+
+        foreach (var index in Enumerable.Range(0, 3))
+        {
+            await PassAsync(client, time, seconds: 20);
+            Array.ForEach(held, queue => queue.ElementAt(index)());
+            Assert.Equal(Query, (await asked[index].Soon()).Result.ToArray());
+        }
+
+        await PassAsync(client, time, seconds: 40);
+        Assert.Equal(ClientFailure.TimedOut, (await Assert.ThrowsAsync<HotStuffClientException>(() => asked[3].Soon())).Reason);
+    }
+
+    [Fact]
+    public async Task A_replica_that_withholds_its_status_does_not_delay_the_search_for_a_recent_height()
+    {
+        await using var cluster = await StartAsync();
+        await using var client = await ConnectAsync(cluster, new ManualTime());
+        cluster[0].SaysStatus = false;
+
+        Assert.Equal(new Height(7), await ChainPoller.RecentHeightAsync(client, CancellationToken.None).Soon());
     }
 
     [Fact]
@@ -101,7 +169,7 @@ public abstract class QueryTests(bool isSigned)
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         await using var client = await ConnectAsync(cluster, time);
-        var (asked, _) = await HoldTwoRoundsAsync(cluster, client, time);
+        var (asked, _) = await HoldAsync(cluster, client);
 
         cluster.Replicas.ForEach(replica => replica.OnAnswer = send => send());
         cluster.Replicas.ForEach(replica => replica.CloseConnections());
@@ -109,7 +177,7 @@ public abstract class QueryTests(bool isSigned)
         var steps = 0;
         await Eventually.Holds(() =>
         {
-            // The client connects again after a pause. The round does not end meanwhile.
+            // The client connects again after a pause.
             time.Advance(steps++ < 150 ? ResendAfter / 100 : TimeSpan.Zero);
             return asked.IsCompleted;
         });
@@ -168,22 +236,31 @@ public abstract class QueryTests(bool isSigned)
         Assert.Equal([null, null, null, 3], status.Select(words => words?.Replica.Index));
     }
 
-    private static async Task<HotStuffClient> ConnectAsync(FakeCluster cluster, ManualTime time)
+    /// <summary>Advances the time in steps, and lets the requests and replies of each step arrive.</summary>
+    internal static async Task PassAsync(HotStuffClient client, ManualTime time, int seconds)
     {
-        var client = await cluster.ConnectToAllAsync(options => options with { TimeProvider = time, ResendAfter = ResendAfter });
+        for (var step = 0; step <= 2 * seconds; step++)
+        {
+            time.Advance(step == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(0.5));
+            await client.StatusAsync(includeDigest: false, Eventually.Deadline).Soon();
+        }
+    }
+
+    internal static async Task<HotStuffClient> ConnectAsync(FakeCluster cluster, ManualTime time)
+    {
+        var client = await cluster.ConnectToAllAsync(
+            options => options with { TimeProvider = time, ResendAfter = ResendAfter, OverallTimeout = 30 * ResendAfter });
         // A link counts as connected just before it repeats the waiting queries. Its first response comes after that.
         await client.StatusAsync(includeDigest: false, Eventually.Deadline).Soon();
         return client;
     }
 
-    private static async Task<(Task<QueryResult> Asked, ConcurrentQueue<Action> Held)> HoldTwoRoundsAsync(
-        FakeCluster cluster, HotStuffClient client, ManualTime time)
+    private static async Task<(Task<QueryResult> Asked, ConcurrentQueue<Action> Held)> HoldAsync(FakeCluster cluster, HotStuffClient client)
     {
         var held = new ConcurrentQueue<Action>();
         cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
         var asked = client.QueryAsync(Query);
-        time.Advance(ResendAfter);
-        await Eventually.Holds(() => held.Count == 8, "a second round");
+        await Eventually.Holds(() => held.Count == 4, "the query at every replica");
         return (asked, held);
     }
 
