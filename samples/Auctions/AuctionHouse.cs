@@ -18,9 +18,6 @@ public sealed class AuctionHouse : TypedStateMachine
 {
     private readonly Table<Guid, Lot> _lots = new("lots");
 
-    // A request that reads or writes more rows fails, so a loop over them cannot hang the replicas.
-    public override long MaxTableOperationsIn(int version) => 100_000;
-
     public Lot Apply(OpenLot open)
     {
         Refuse(open.Item.Length is 0 or > 100 || open.LeastCents < 0 || open.Seconds < 1, Problem.Invalid);

@@ -12,7 +12,7 @@ public sealed record ProtocolLimits
     private const int WidestClientWindow = 1_000_000;
 
     /// <summary>The highest <see cref="TypedFormat"/> that this build supports. The command line creates chains with it.</summary>
-    public static int LatestTypedFormat => 4;
+    public static int LatestTypedFormat => 5;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
@@ -185,7 +185,7 @@ public sealed record ProtocolLimits
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)
-            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add --typed-format 4";
+            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add --typed-format 5";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes

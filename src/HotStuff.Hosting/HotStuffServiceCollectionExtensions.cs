@@ -1,3 +1,4 @@
+using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
@@ -68,6 +69,8 @@ public static class HotStuffServiceCollectionExtensions
     /// <summary>Adds a singleton <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>.</summary>
     public static IServiceCollection AddTypedClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
+        services.ConfigureHttpJsonOptions(options => AllowDeepResponses(options.SerializerOptions))
+            .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => AllowDeepResponses(options.JsonSerializerOptions));
         services.AddHotStuffClient(configure).TryAddSingleton(provider => new TypedClient(provider.GetRequiredService<IHotStuffClient>())
         {
             Patience = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience ?? TypedClient.DefaultPatience,
@@ -96,6 +99,9 @@ public static class HotStuffServiceCollectionExtensions
 
     internal static IServiceCollection AddTicker(this IServiceCollection services) =>
         services.AddTypedClient(options => options.IntendedChains.Add(null)).AddHostedService<Ticker>();
+
+    // With the default depths, one member's deep row would fail the other members' routes that return it.
+    private static void AllowDeepResponses(JsonSerializerOptions web) => web.MaxDepth = Math.Max(web.MaxDepth, TypedJson.MaxResponseDepth);
 
     private static void AddClientHealth(IServiceCollection services)
     {

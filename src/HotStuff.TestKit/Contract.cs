@@ -93,6 +93,7 @@ public static class Contract
             yield return $"limit of stored responses: {Text(limit)}";
         if (machine.ResponseRetentionIn(version) is var retention && retention != ResponseRetention.Default)
             yield return $"retention of responses: {Text(retention)}";
+        // A state machine that has run nothing has no default budget, because that belongs to the chain's format.
         if (machine.MaxTableOperationsIn(version) is var budget and not OperationBudget.Unlimited)
             yield return $"limit of table operations: {Text(budget)}";
         var declared = machine.Declarations;

@@ -82,7 +82,7 @@ public abstract class TypedStateMachine
 
     internal DueWork Due => State.Due;
 
-    /// <summary>Simulations lower it, so that their small tables take several blocks.</summary>
+    /// <summary>Simulations lower it, so that their small tables take several blocks, fill them, and have changes in parts.</summary>
     internal virtual int StepBytes => RowWalk.StepBytes;
 
     /// <summary>The time of the command's block, with millisecond precision. In a query it is the time of the last command.</summary>
@@ -121,16 +121,16 @@ public abstract class TypedStateMachine
     public virtual TimeSpan ResponseRetentionIn(int version) => ResponseRetention.Default;
 
     /// <summary>
-    /// The table operations that one command, timer or query may make; by default there is no limit. A request that needs more gets
+    /// The table operations that one command, timer or query may make: 100,000 by default. A request that needs more gets
     /// <see cref="RefusalKind.Failed"/> on all replicas, and changes nothing. The budget is part of the rules, so the value for a version
     /// that has been active must never change.
     /// </summary>
     /// <remarks>
     /// Each row that is read or written counts as one operation, and each full KiB of it as one more. Migrations and <see cref="Begin"/>
-    /// have no limit.
+    /// have no limit. Before typed format 5, neither has any request by default.
     /// </remarks>
     /// <param name="version">The version of the rules.</param>
-    public virtual long MaxTableOperationsIn(int version) => OperationBudget.Unlimited;
+    public virtual long MaxTableOperationsIn(int version) => State.Format.DefaultBudget;
 
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
         result.Write(_commands.Apply(context, command));
@@ -247,7 +247,7 @@ public abstract class TypedStateMachine
     protected Guid NewId() => State.NewId();
 
     /// <summary>
-    /// Sets a timer. Its command runs at the start of the first block whose time has reached the due time and is later than
+    /// Sets a timer. Its command runs before the requests of the first block whose time has reached the due time and is later than
     /// <see cref="Now"/>. So a periodic timer that is behind catches up by only one period per block, unless it skips the missed periods.
     /// </summary>
     protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => _timers.Add(at, command);
@@ -282,11 +282,13 @@ public abstract class TypedStateMachine
     protected virtual IReadOnlyList<TableMigration> MigrationsTo(int version) => [];
 
     /// <summary>
-    /// On chains with authorities, returns a reason to deny a request that the grant's rights would allow; by default null.
+    /// On chains with authorities, returns a reason to deny a request that the grant's rights would allow. By default, a grant with a
+    /// <see cref="ClientGrant.Scope"/> is denied all commands and queries. An override decides what a scope allows.
     /// </summary>
     /// <param name="grant">The client's grant.</param>
     /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
-    protected virtual string? WhyDenied(ClientGrant grant, object request) => null;
+    protected virtual string? WhyDenied(ClientGrant grant, object request) =>
+        request is ReadChanges ? null : State.Format.WhyScopeIsDenied(grant);
 
     /// <summary>On chains with authorities, limits what the replicas show a client of the change feed; by default null.</summary>
     /// <remarks>

@@ -170,6 +170,20 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "Add(at, command)",
             ["nodes: none"],
             ["Linearizable"]) { FirstSeed = 58 },
+        new(
+            "commands overtake the timers that are left to a later block",
+            "src/HotStuff.Typed/Machine/CommandPath.cs",
+            "state.IsBusy ||",
+            "state.IsMigrating ||",
+            ["nodes: none"],
+            ["Linearizable"]),
+        new(
+            "a subscriber misses the last part of a large change",
+            "src/HotStuff.Typed/Changes/ChangeReader.cs",
+            "index < change.Parts.Count;",
+            "index < change.Parts.Count - 1;",
+            ["nodes: none"],
+            ["ChangesInOrder"]),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

@@ -111,7 +111,13 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
             return "maxResultBytes (--wide)";
         var isBeforeFormat5 = report?.Version is ['0', '.', '1' or '2' or '3', '.', ..];
-        var typedFormat = isBeforeFormat5 ? 2 : report?.Version is ['0', '.', '4', '.', ..] ? 3 : ProtocolLimits.LatestTypedFormat;
+        var typedFormat = report?.Version switch
+        {
+            _ when isBeforeFormat5 => 2,
+            ['0', '.', '4', '.', ..] => 3,
+            ['0', '.', '5' or '6', '.', ..] => 4,
+            _ => ProtocolLimits.LatestTypedFormat,
+        };
         if (next.Limits.TypedFormat > Math.Max(typedFormat, Current.Limits.TypedFormat))
             return $"typed format {next.Limits.TypedFormat}";
         if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)

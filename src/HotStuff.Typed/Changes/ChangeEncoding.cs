@@ -18,9 +18,6 @@ internal enum ChangeCause : byte
 /// </summary>
 internal sealed class ChangeEncoding(Declarations declarations)
 {
-    /// <summary>A migration may rewrite a whole state, which no subscriber could receive as one change.</summary>
-    public const int MaxRowBytes = 1024 * 1024;
-
     // Format 1 starts with a height, whose first byte is below 128.
     private const byte Format2 = 0x82;
 
@@ -30,6 +27,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
     private const byte NoRows = 0;
     private const byte AllRows = 1;
     private const byte SomeRows = 2;
+    private const byte RowsInParts = 3;
 
     // Separates a client's name from its owner's. UTF-8 never has this byte.
     private const byte BeforeOwnerName = 0xff;
@@ -40,6 +38,19 @@ internal sealed class ChangeEncoding(Declarations declarations)
     private readonly ArrayBufferWriter<byte> _rows = new();
 
     public static long HeightOf(ReadOnlySpan<byte> change) => BinaryPrimitives.ReadInt64BigEndian(HeightAndTimeOf(change));
+
+    public static RowParts PartsOf(ReadOnlySpan<byte> change)
+    {
+        if (change[0] != Format2)
+            return default;
+        var reader = new CanonicalReader(change[(1 + 8 + 8)..]);
+        // The call, the response, the block, the version, the cause and the caller.
+        reader.Take(reader.Int32());
+        reader.Take(reader.Int32());
+        reader.Take(BlockBytes + 4 + 1);
+        reader.Take(reader.Int32());
+        return reader.Byte() == RowsInParts ? new RowParts(reader.Int32(), reader.Int64()) : default;
+    }
 
     /// <summary>
     /// The <see cref="ChangePosition.History"/> for a client that sees only a part of the change. It stays valid when the filter changes,
@@ -52,25 +63,20 @@ internal sealed class ChangeEncoding(Declarations declarations)
     /// <summary>Removes rows from a stored change, of which <paramref name="change"/> is the parsed form.</summary>
     public static byte[] WithRowsWhere(byte[] stored, Change change, Func<RowChange, bool> isShown)
     {
-        var all = change.Rows ?? [];
+        var all = change.Parts == default ? change.Rows ?? [] : [];
         var shown = all.Where(isShown).ToList();
         if (shown.Count == all.Count)
             return stored;
-        var head = stored.Length - all.Sum(SizeOf) - 1;
-        var bytes = new byte[head + 1 + shown.Sum(SizeOf)];
-        var writer = new CanonicalWriter(bytes);
-        writer.Bytes(stored.AsSpan(0, head));
-        writer.Byte(SomeRows);
-        foreach (var row in shown)
-        {
-            WriteSized(ref writer, Encoding.ASCII.GetBytes(row.Table));
-            WriteSized(ref writer, row.Key.Span);
-            WriteSized(ref writer, row.Row.Span);
-        }
+        var head = stored.Length - all.Sum(row => SizeOf(row.Table.Length, row.Key.Length, row.Row.Length)) - 1;
+        return [.. stored.AsSpan(0, head), SomeRows, .. BytesOf(shown)];
+    }
 
-        return bytes;
-
-        static int SizeOf(RowChange row) => (3 * 4) + row.Table.Length + row.Key.Length + row.Row.Length;
+    public static ReadOnlySpan<byte> BytesOf(IEnumerable<RowChange> rows)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var row in rows)
+            WriteRow(bytes, Encoding.ASCII.GetBytes(row.Table), row.Key.Span, row.Row.Span);
+        return bytes.WrittenSpan;
     }
 
     public static byte[] InFormat1(Height height, long time, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
@@ -117,7 +123,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
 
     public static void WriteRow(IBufferWriter<byte> rows, ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> row)
     {
-        var writer = new CanonicalWriter(rows.GetSpan((3 * 4) + table.Length + key.Length + row.Length));
+        var writer = new CanonicalWriter(rows.GetSpan(SizeOf(table.Length, key.Length, row.Length)));
         WriteSized(ref writer, table);
         WriteSized(ref writer, key);
         WriteSized(ref writer, row);
@@ -144,12 +150,12 @@ internal sealed class ChangeEncoding(Declarations declarations)
         return json.ToArray();
     }
 
-    /// <summary>Encodes a change with the rows that <paramref name="state"/> is about to commit.</summary>
+    /// <summary>Encodes a change with the rows that the rules have just committed, and stores its parts.</summary>
     public byte[] Encode(MachineState state, ChangeCause cause, byte[] caller, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
         // Earlier blocks have committed the other rows of a long migration.
-        var hasRows = !state.IsMigrating && TryEncodeRows(state.Tables);
-        var rows = hasRows ? _rows.WrittenSpan : [];
+        var extent = state.IsMigrating ? NoRows : EncodeRows(state);
+        var rows = extent == NoRows ? [] : _rows.WrittenSpan;
         Span<byte> block = stackalloc byte[Digest.Size];
         state.Context.Block.Hash.CopyTo(block);
 
@@ -164,10 +170,12 @@ internal sealed class ChangeEncoding(Declarations declarations)
         writer.Int32(state.Clock.Version);
         writer.Byte((byte)cause);
         WriteSized(ref writer, caller);
-        writer.Byte(hasRows ? AllRows : NoRows);
+        writer.Byte(extent);
         writer.Bytes(rows);
         return bytes;
     }
+
+    private static int SizeOf(int table, int key, int row) => (3 * 4) + table + key + row;
 
     private static ReadOnlySpan<byte> HeightAndTimeOf(ReadOnlySpan<byte> change) =>
         change.Slice(change[0] is Format2 or HiddenChange ? 1 : 0, 8 + 8);
@@ -203,18 +211,22 @@ internal sealed class ChangeEncoding(Declarations declarations)
         if (reader.Take(reader.Int32()) is { Length: >= AuthorityBytes } caller)
             change.Caller = ReadCaller(Convert.ToHexStringLower(caller[..AuthorityBytes]), caller[AuthorityBytes..]);
         var extent = reader.Byte();
-        if (extent is not (AllRows or SomeRows))
-            return NoRows;
-        change.Rows = ReadRows(ref reader);
+        if (extent is AllRows or SomeRows)
+            change.Rows = ReadRows(ref reader);
+        else if (extent == RowsInParts)
+            change.Parts = new RowParts(reader.Int32(), reader.Int64());
         return extent;
     }
 
-    private bool TryEncodeRows(CommandStore state)
+    /// <summary>Returns which rows the change has, and leaves the bytes that follow in the buffer.</summary>
+    private byte EncodeRows(MachineState state)
     {
         _rows.ResetWrittenCount();
-        using var written = state.OpenChanges();
+        var (parts, number) = (default(RowParts), state.Clock.LastChange + 1);
+        var limit = state.Format.MaxChangeRowBytes;
+        using var written = state.Tables.OpenChanges();
         if (written is null)
-            return true;
+            return AllRows;
         // Timers and index entries sort before all tables.
         for (written.Seek([1]); written.IsValid; written.Next())
         {
@@ -225,11 +237,30 @@ internal sealed class ChangeEncoding(Declarations declarations)
             var table = written.Key[..nameLength];
             var key = JsonOf(declarations.KeyFormatOf(table), written.Key[(nameLength + 1)..]);
             var row = written.IsRemoval ? [] : written.Value;
-            if (_rows.WrittenCount + (3 * 4) + table.Length + key.Length + row.Length > MaxRowBytes)
-                return false;
+            if (_rows.WrittenCount + SizeOf(table.Length, key.Length, row.Length) > limit)
+            {
+                if (!state.Format.KeepsLargeChanges)
+                    return NoRows;
+                StorePart();
+            }
+
             WriteRow(_rows, table, key, row);
         }
 
-        return true;
+        if (parts == default && _rows.WrittenCount <= limit)
+            return AllRows;
+        StorePart();
+        var writer = new CanonicalWriter(_rows.GetSpan(4 + 8));
+        writer.Int32(parts.Count);
+        writer.Int64(parts.Bytes);
+        _rows.Advance(writer.Length);
+        return RowsInParts;
+
+        void StorePart()
+        {
+            if (_rows.WrittenCount > 0)
+                parts = parts.Add(state.Store, number, _rows.WrittenSpan);
+            _rows.ResetWrittenCount();
+        }
     }
 }

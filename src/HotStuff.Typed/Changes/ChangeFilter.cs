@@ -9,7 +9,9 @@ public sealed class ChangeFilter(Func<Change, bool> change, Func<RowChange, bool
     private readonly Func<RowChange, bool> _row = row ?? throw new ArgumentNullException(nameof(row));
 
     /// <summary>Returns the bytes that the client gets in place of a stored change.</summary>
-    internal byte[] Apply(long number, byte[] stored) => ChangeEncoding.TryRead(number, stored) is { } read && _change(read)
-        ? ChangeEncoding.WithRowsWhere(stored, read, _row)
-        : ChangeEncoding.Hidden(stored);
+    internal byte[] Apply(Change read, byte[] stored) =>
+        _change(read) ? ChangeEncoding.WithRowsWhere(stored, read, _row) : ChangeEncoding.Hidden(stored);
+
+    /// <summary>Returns the rows that the client gets of one of a change's <see cref="RowParts"/>; null if the change is hidden.</summary>
+    internal List<RowChange>? Apply(Change read, List<RowChange> part) => _change(read) ? [.. part.Where(_row)] : null;
 }

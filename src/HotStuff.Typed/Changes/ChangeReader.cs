@@ -84,6 +84,17 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             }
             else if (changes is [.., var last])
             {
+                try
+                {
+                    await AddPartsAsync(last, cancellation);
+                }
+                catch (HotStuffClientException failure) when (Submitter.IsTransient(failure))
+                {
+                    HasMore = true;
+                    await Task.Delay(MigrationPause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
+                    continue;
+                }
+
                 _next = _next with { After = last.Number, History = last.Position.History };
                 return changes;
             }
@@ -98,23 +109,49 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
         var answer = await client.QueryAsync(request.Write(), height, cancellation);
         (var changes, HasMore) = PageOf(await SettleAsync(answer.Result, request, cancellation), request);
         if (changes is [.., var last])
+        {
+            await AddPartsAsync(last, cancellation);
             _next = _next with { After = last.Number, History = last.Position.History };
+        }
+
         return changes;
     }
 
     /// <summary>Keeps replicas below this height from responding to the next query, which would take a command to settle.</summary>
     public void NoteReached(Height height) => _poller.StartAt(height);
 
-    private static (List<Change> Changes, bool HasMore) PageOf(ReadOnlyMemory<byte> answer, PageRequest request) => answer.Span switch
+    private static (List<Change> Changes, bool HasMore) PageOf(ReadOnlyMemory<byte> answer, PageRequest request) =>
+        answer.Span is [(byte)AnswerKind.Answer, .. var page] && Journal.TryReadPage(page) is { } read
+            ? read
+            : throw FailureOf(answer.Span, request);
+
+    private static HotStuffException FailureOf(ReadOnlySpan<byte> answer, PageRequest request) => answer switch
     {
-        [(byte)AnswerKind.Gone] =>
-            throw ChangesGoneException.Dropped(request.After < 0 ? $"of height {request.From}" : $"after {request.After}"),
-        [(byte)AnswerKind.NoSuchChange] => throw ChangesGoneException.OtherHistory($"the chain has no change {request.After}"),
-        [(byte)AnswerKind.OtherHistory] => throw ChangesGoneException.OtherHistory($"the chain has a different change {request.After}"),
-        [(byte)AnswerKind.Migrating] => throw Responses.Migrating(),
-        [(byte)AnswerKind.Answer, .. var page] when Journal.TryReadPage(page) is { } read => read,
-        _ => throw Responses.NotTyped(),
+        [(byte)AnswerKind.Gone] => ChangesGoneException.Dropped(request.After < 0 ? $"of height {request.From}" : $"after {request.After}"),
+        [(byte)AnswerKind.NoSuchChange] => ChangesGoneException.OtherHistory($"the chain has no change {request.After}"),
+        [(byte)AnswerKind.OtherHistory] => ChangesGoneException.OtherHistory($"the chain has a different change {request.After}"),
+        [(byte)AnswerKind.Migrating] => Responses.Migrating(),
+        _ => Responses.NotTyped(),
     };
+
+    /// <summary>Fetches the rows of a change that has <see cref="RowParts"/>. Such a change is the last one of its page.</summary>
+    private async Task AddPartsAsync(Change change, CancellationToken cancellation)
+    {
+        if (change.Parts == default)
+            return;
+        var rows = new List<RowChange>();
+        for (var index = 0; index < change.Parts.Count; index++)
+        {
+            var request = new PartRequest(change.Position, index);
+            var answer = (await client.QueryAsync(request.Write(), change.Height, cancellation)).Result;
+            if (answer.Span is not [(byte)AnswerKind.Answer, var isFiltered, .. var part])
+                throw FailureOf(answer.Span, request.Check);
+            rows.AddRange(RowParts.RowsIn(part));
+            change.IsFiltered |= isFiltered != 0;
+        }
+
+        change.Rows = rows;
+    }
 
     /// <summary>Repeats a request whose response is not final.</summary>
     private async Task<ReadOnlyMemory<byte>> SettleAsync(ReadOnlyMemory<byte> answer, PageRequest request, CancellationToken cancellation)

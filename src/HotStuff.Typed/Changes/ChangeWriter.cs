@@ -12,12 +12,13 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
 
     public void CommitChange(ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
-        var change = state.Format.EncodeChange(_encoding, cause, call, answer);
         if (state.Clock.Phase == VersionPhase.Indexing)
             new NewIndexes(declarations, state).FollowCommand();
-        undo.Add(change.Length);
+        undo.Add(call.Length + answer.Length);
         Committing?.Invoke(state.Clock.LastChange + 1, cause, call, answer);
         Commit();
+        var change = state.Format.EncodeChange(_encoding, cause, call, answer);
+        state.Room.Add(Journal.SizeOf(change));
         state.Format.MakeRoomInFeed(change, cause);
         Journal.Add(state.Store, _oldest, ref state.Clock, change);
         state.LastRun = (WasRepeated: false, state.Clock.LastChange);
@@ -37,5 +38,6 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
     {
         _checksum = state.Tables.AppendChanges(_checksum);
         state.Tables.Commit();
+        state.Room.AddWrites();
     }
 }

@@ -5,8 +5,8 @@ namespace HotStuff.Typed;
 
 /// <summary>The change feed: the latest changes, stored as part of the state. Its limits are part of the format.</summary>
 /// <remarks>
-/// No subscriber can read while a block executes. So the changes of timers and of an unusually large block get extra room,
-/// which shrinks at a rate that every subscriber can exceed.
+/// No subscriber can read while a block executes. So the changes of timers, changes in parts and those of an unusually large
+/// block get extra room, which shrinks at a rate that every subscriber can exceed.
 /// </remarks>
 internal static class Journal
 {
@@ -26,12 +26,28 @@ internal static class Journal
     public static void LetTimePass(ref Clock clock, long milliseconds) =>
         clock.BurstBytes = Math.Max(0, clock.BurstBytes - (milliseconds * BurstBytesPerMillisecond));
 
+    /// <summary>What a change takes of the feed, with its parts.</summary>
+    public static long SizeOf(ReadOnlySpan<byte> change) => EntryBytes + change.Length + ChangeEncoding.PartsOf(change).Bytes;
+
+    /// <summary>Parses a stored change, whose parts are read when its rows are needed.</summary>
+    public static Change Parse(EntryStore store, long number, ReadOnlySpan<byte> stored)
+    {
+        var change = ChangeEncoding.TryRead(number, stored)!;
+        if (change.Parts != default)
+            change.ReadParts = () => change.Parts.Read(store, number);
+        return change;
+    }
+
+    /// <summary>Null if the feed lacks the change.</summary>
+    public static Change? Find(EntryStore store, long number) =>
+        store.Entries.TryGet(KeyOf(number), out var stored) ? Parse(store, number, stored) : null;
+
     public static void CountBurst(ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause)
     {
-        var (height, added) = (ChangeEncoding.HeightOf(change), EntryBytes + change.Length);
+        var (height, added) = (ChangeEncoding.HeightOf(change), SizeOf(change));
         clock.LastHeightBytes = (height == clock.LastHeight ? clock.LastHeightBytes : 0) + added;
         clock.LastHeight = height;
-        if (cause == ChangeCause.Timer || clock.LastHeightBytes > UsualBlockBytes)
+        if (cause == ChangeCause.Timer || ChangeEncoding.PartsOf(change) != default || clock.LastHeightBytes > UsualBlockBytes)
             clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
     }
 
@@ -39,14 +55,15 @@ internal static class Journal
     {
         store.Put(KeyOf(++clock.LastChange), change);
         var before = clock.ChangeBytes;
-        clock.ChangeBytes += EntryBytes + change.Length;
+        clock.ChangeBytes += SizeOf(change);
         for (var extraDrops = 0; clock.ChangeBytes > MaxBytes + clock.BurstBytes;)
         {
             if ((clock.ChangeBytes <= before && ++extraDrops > MaxExtraDrops) || oldest.Take(clock) is not { } dropped)
                 return;
-            clock.ChangeBytes -= EntryBytes + dropped.Length;
+            clock.ChangeBytes -= dropped.Size;
             clock.DroppedHeight = dropped.Height;
             store.Delete(KeyOf(++clock.LastDropped));
+            dropped.Parts.Delete(store, clock.LastDropped);
         }
     }
 
@@ -66,7 +83,7 @@ internal static class Journal
 
         var changes = new ArrayBufferWriter<byte>();
         var number = request.After >= 0 ? request.After : LastBelow(store, clock, request.From);
-        // Hidden changes count in full, so that a page takes bounded work.
+        // Hidden changes count in full, so that a page takes bounded work. A change with parts ends it, to bound the subscriber's memory.
         var read = 0;
         // On disk, a lookup for each change would make subscribers slower than the writers.
         using var cursor = number < clock.LastChange ? store.Entries.OpenCursor() : null;
@@ -76,7 +93,7 @@ internal static class Journal
             if (ChangeEncoding.HeightOf(change) > request.UpTo)
                 break;
             number++;
-            read += 8 + 4 + change.Length;
+            read += ChangeEncoding.PartsOf(change) == default ? 8 + 4 + change.Length : PageBytes;
             if (filter is not null)
                 change = filter(number, change.ToArray());
             var writer = new CanonicalWriter(changes.GetSpan(8 + 4));

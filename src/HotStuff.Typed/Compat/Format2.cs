@@ -3,7 +3,7 @@ namespace HotStuff.Typed;
 /// <summary>How typed format 2 differs from format 3.</summary>
 internal class Format2Rules(MachineState state, StoredResponses responses) : Format3Rules(state, responses)
 {
-    public override JsonRules JsonIn(int version) => new(version, FillsLists: false);
+    public override JsonRules JsonIn(int version) => base.JsonIn(version) with { FillsLists = false };
 
     // In a block the response to a null bound is Failed, which is part of the state.
     public override bool BlamesCallerFor(ArgumentException exception) =>

@@ -1,7 +1,7 @@
 namespace HotStuff.Typed;
 
 /// <summary>How typed format 3 differs from format 4.</summary>
-internal class Format3Rules(MachineState state, StoredResponses responses) : FormatRules(state, responses)
+internal class Format3Rules(MachineState state, StoredResponses responses) : Format4Rules(state, responses)
 {
     public override bool StartsVersionInSteps => State.Context.BeginsVersionsInSteps;
 

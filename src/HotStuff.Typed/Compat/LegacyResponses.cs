@@ -70,7 +70,7 @@ internal sealed class LegacyResponses(MachineState state, ResponseQuota quota, N
             : known;
     }
 
-    private byte[]? TryEscape(object record) => RuleFailures.TryEncode(() => Envelope.Call(record, state.Version, JsonText.Escaped));
+    private byte[]? TryEscape(object record) => RuleFailures.TryEncode(() => Envelope.Call(record, state.JsonRules, JsonText.Escaped));
 
     private byte[]? Find(byte[] key, byte[] fingerprint) =>
         state.Store.Entries.TryGet(key, out var known) ? AnswerIn(known, fingerprint) : null;

@@ -4,15 +4,17 @@ namespace HotStuff.Typed;
 internal sealed class TypedFormats(MachineState state, IServiceRules rules)
 {
     private readonly FormatRules _latest = new(state, new StoredResponses(state, rules));
+    private readonly Format4Rules _fourth = new(state, new StoredResponses(state, rules));
     private readonly Format3Rules _third = new(state, new Format3Responses(state, rules));
     private readonly Format2Rules _second = new(state, new Format2Responses(state, rules));
     private readonly Format1Rules _first = new(state, new Format1Responses(state, rules));
 
     public FormatRules this[int format] => format switch
     {
-        1 => _first,
+        <= 1 => _first,
         2 => _second,
         3 => _third,
+        4 => _fourth,
         _ => _latest,
     };
 

@@ -52,7 +52,10 @@ internal enum AnswerKind : byte
     /// <summary>The command did not run, because its response could not be stored.</summary>
     NoRoom = 12,
 
-    /// <summary>The request did not run, because a new version is migrating rows. Not stored, so the client retries.</summary>
+    /// <summary>
+    /// The request did not run, because a new version is migrating rows, overdue timers come first, or the block is full. Not stored, so
+    /// the client retries.
+    /// </summary>
     Migrating = 13,
 }
 
@@ -73,7 +76,7 @@ internal readonly ref struct Envelope
     /// <summary>The last block time at which the command may run, in Unix milliseconds.</summary>
     public long Deadline { get; private init; }
 
-    /// <summary>The call, the <see cref="PageRequest"/> or the <see cref="RowsRequest"/>.</summary>
+    /// <summary>The call, or the <see cref="PageRequest"/>, <see cref="PartRequest"/> or <see cref="RowsRequest"/>.</summary>
     public ReadOnlySpan<byte> Body { get; private init; }
 
     public bool IsCommand => Kind is RequestKind.Command or RequestKind.NamedCommand;
@@ -91,7 +94,7 @@ internal readonly ref struct Envelope
         },
         RequestKind.Query when IsCall(bytes[1..]) => new() { Kind = RequestKind.Query, Body = bytes[1..] },
         RequestKind.Tick when bytes.Length == 1 => new() { Kind = RequestKind.Tick },
-        RequestKind.Changes when PageRequest.IsLength(bytes.Length - 1) || RowsRequest.Is(bytes[1..]) =>
+        RequestKind.Changes when PageRequest.IsLength(bytes.Length - 1) || PartRequest.Is(bytes[1..]) || RowsRequest.Is(bytes[1..]) =>
             new() { Kind = RequestKind.Changes, Body = bytes[1..] },
         _ => default,
     };
@@ -115,8 +118,10 @@ internal readonly ref struct Envelope
     }
 
     /// <summary>Encodes a record as a call, for the given version of the rules.</summary>
-    public static byte[] Call(object record, int version, JsonText text = JsonText.Escaped) =>
-        Call(record.GetType().Name, TypedJson.Write(record, TypedJson.In(version).GetTypeInfo(record.GetType()), text));
+    public static byte[] Call(object record, int version, JsonText text = JsonText.Escaped) => Call(record, new JsonRules(version), text);
+
+    public static byte[] Call(object record, JsonRules rules, JsonText text) =>
+        Call(record.GetType().Name, TypedJson.Write(record, TypedJson.In(rules).GetTypeInfo(record.GetType()), text));
 
     public static byte[] Call(string name, ReadOnlySpan<byte> json)
     {

@@ -14,9 +14,40 @@ internal class FormatRules(MachineState state, StoredResponses responses)
 
     public virtual bool IsVersionStartAChange => state.Version > 1 || state.Tables.HasChanges;
 
+    /// <summary>The table operations of a request, unless the rules have their own budget.</summary>
+    public virtual long DefaultBudget => 100_000;
+
+    public virtual bool HasInvariantCulture => true;
+
+    public virtual bool AllowsSecondWithin => false;
+
+    /// <summary>See <see cref="BlockRoom"/>. A chain in memory has no host that would add the further blocks.</summary>
+    public virtual bool BoundsBlocks => state.Context.BeginsVersionsInSteps;
+
+    /// <summary>See <see cref="RowParts"/>.</summary>
+    public virtual bool KeepsLargeChanges => true;
+
+    /// <summary>The rows within a change, or within one of its parts unless that has a single row: 1 MiB.</summary>
+    public virtual int MaxChangeRowBytes => state.StepBytes / 4;
+
+    /// <summary>The keys and rows of a <see cref="TablePage{TItem}"/> with several items.</summary>
+    public virtual long MaxPageBytes => 4 * 1024 * 1024;
+
+    /// <summary>A page with such a row, its key and its cursor still fits into the result of a read.</summary>
+    public virtual int MaxRowBytes => 8_000_000;
+
     protected MachineState State => state;
 
-    public virtual JsonRules JsonIn(int version) => new(version, FillsLists: true);
+    public virtual JsonRules JsonIn(int version) => new(version);
+
+    /// <summary>The verdict of rules that do not check scopes themselves.</summary>
+    public virtual string? WhyScopeIsDenied(ClientGrant grant) => grant.Scope.Length == 0
+        ? null
+        : $"{grant.Name} has the scope \"{grant.Scope}\", and the rules check no scopes: use a grant without one, or override WhyDenied";
+
+    /// <summary>Checks the JSON of a client's request that has been deserialized.</summary>
+    public virtual string? WhyIncomplete(ReadOnlySpan<byte> json, Handler handler) =>
+        Completeness.Problem(json, handler.JsonIn(state.JsonRules).Request);
 
     /// <exception cref="InvalidOperationException">The row or timer would not be read back the same.</exception>
     public virtual void CheckWrite(object? value, ReadOnlySpan<byte> json, StoredType type, bool hasInvalidText)

@@ -3,28 +3,30 @@ using System.Text.Json;
 
 namespace HotStuff.Typed;
 
-/// <summary>A writer of format 2's JSON with its buffer. Each thread reuses one, because a new writer soon allocates 4 KiB.</summary>
+/// <summary>A writer of format 2's JSON with its buffer. Each thread reuses them, because a new writer soon allocates 4 KiB.</summary>
 internal sealed class JsonBuffer : IDisposable
 {
     private const int MaxReusedBytes = 64 * 1024;
 
-    // The depth is the reader's limit, so that every row that is written can be read.
-    private static readonly JsonWriterOptions Options = new() { Encoder = Utf8TextEncoder.Instance, SkipValidation = true, MaxDepth = 64 };
+    [ThreadStatic]
+    private static JsonBuffer? _idleForRows;
 
     [ThreadStatic]
-    private static JsonBuffer? _idle;
+    private static JsonBuffer? _idleForResponses;
 
     private readonly ArrayBufferWriter<byte> _bytes = new();
 
-    private JsonBuffer() => Writer = new Utf8JsonWriter(_bytes, Options);
+    private JsonBuffer(int maxDepth) =>
+        Writer = new Utf8JsonWriter(_bytes, new() { Encoder = Utf8TextEncoder.Instance, SkipValidation = true, MaxDepth = maxDepth });
 
     public Utf8JsonWriter Writer { get; }
 
-    /// <summary>Takes an empty buffer. Calls may be nested, as when a lazy response writes a row.</summary>
-    public static JsonBuffer Rent()
+    /// <summary>Takes an empty buffer for a row or a response. Calls may be nested, as when a lazy response writes a row.</summary>
+    public static JsonBuffer Rent(int maxDepth = TypedJson.MaxRowDepth)
     {
-        var buffer = _idle ?? new JsonBuffer();
-        _idle = null;
+        ref var idle = ref IdleFor(maxDepth);
+        var buffer = idle ?? new JsonBuffer(maxDepth);
+        idle = null;
         return buffer;
     }
 
@@ -39,6 +41,8 @@ internal sealed class JsonBuffer : IDisposable
         Writer.Reset();
         _bytes.ResetWrittenCount();
         if (_bytes.Capacity <= MaxReusedBytes)
-            _idle = this;
+            IdleFor(Writer.Options.MaxDepth) = this;
     }
+
+    private static ref JsonBuffer? IdleFor(int depth) => ref depth == TypedJson.MaxRowDepth ? ref _idleForRows : ref _idleForResponses;
 }

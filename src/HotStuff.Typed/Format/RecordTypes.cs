@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 
@@ -43,6 +44,10 @@ internal static class RecordTypes
 
     public static IEnumerable<JsonDerivedType> DerivedFrom(Type type, int version) =>
         TypedJson.In(version).GetTypeInfo(type).PolymorphismOptions?.DerivedTypes ?? [];
+
+    /// <summary>The subtype with a discriminator; the type itself if there is none.</summary>
+    public static Type SubtypeNamed(string name, JsonTypeInfo type) => type.PolymorphismOptions?.DerivedTypes
+        .FirstOrDefault(one => Convert.ToString(one.TypeDiscriminator, CultureInfo.InvariantCulture) == name).DerivedType ?? type.Type;
 
     /// <summary>Describes the first problem of a type, ignoring the types that it contains; null if there is none.</summary>
     public static string? Problem(Type type, int latestVersion)

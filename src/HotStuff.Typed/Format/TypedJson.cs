@@ -18,7 +18,8 @@ internal enum JsonText
 /// <summary>What decides how a record is read.</summary>
 /// <param name="Version">The version of the rules.</param>
 /// <param name="FillsLists">Whether an absent list is empty. Before typed format 3 it is uninitialized, which rules can observe.</param>
-internal readonly record struct JsonRules(int Version, bool FillsLists);
+/// <param name="MaxDepth">The levels of a response. Before typed format 5 it has no more than a row.</param>
+internal readonly record struct JsonRules(int Version, bool FillsLists = true, int MaxDepth = TypedJson.MaxResponseDepth);
 
 /// <summary>
 /// The JSON format of records in each version of the rules. Members of later versions are treated as unknown, just as an older binary
@@ -29,19 +30,25 @@ internal static class TypedJson
     /// <summary>The version that clients serialize with. They omit members of later versions that have their default value.</summary>
     public const int Latest = int.MaxValue;
 
+    /// <summary>The levels of a row or a request.</summary>
+    public const int MaxRowDepth = 64;
+
+    /// <summary>Leaves room for a page or a record around the deepest row.</summary>
+    public const int MaxResponseDepth = 2 * MaxRowDepth;
+
     private static readonly ConcurrentDictionary<JsonRules, JsonSerializerOptions> ByRules = new();
 
     private static readonly JsonSerializerOptions Lenient = new(In(Latest)) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
-    public static JsonSerializerOptions In(int version) => In(new JsonRules(version, FillsLists: true));
+    public static JsonSerializerOptions In(int version) => In(new JsonRules(version));
 
     public static JsonSerializerOptions In(JsonRules rules) => ByRules.GetOrAdd(rules, Create);
 
-    public static byte[] Write(object? value, JsonTypeInfo type, JsonText text)
+    public static byte[] Write(object? value, JsonTypeInfo type, JsonText text, int maxDepth = MaxRowDepth)
     {
         if (text == JsonText.Escaped)
             return JsonSerializer.SerializeToUtf8Bytes(value, type);
-        using var json = JsonBuffer.Rent();
+        using var json = JsonBuffer.Rent(maxDepth);
         JsonSerializer.Serialize(json.Writer, value, type);
         return json.ToArray();
     }
@@ -100,6 +107,7 @@ internal static class TypedJson
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Strict)
         {
             IncludeFields = true,
+            MaxDepth = rules.MaxDepth,
             PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
             TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(type => Adjust(type, rules)),
             Converters = { new ValueConverters(rules.Version), new OffsetConverter() },

@@ -42,7 +42,7 @@ internal static class OmittedMembers
 
     private static Type SubtypeOf(JsonObject record, JsonTypeInfo type) =>
         type.PolymorphismOptions is { } subtypes && record[subtypes.TypeDiscriminatorPropertyName]?.ToString() is { } name
-            ? subtypes.DerivedTypes.FirstOrDefault(one => one.TypeDiscriminator?.ToString() == name).DerivedType ?? type.Type
+            ? RecordTypes.SubtypeNamed(name, type)
             : type.Type;
 
     private static JsonNode? Describe(object? value)

@@ -15,16 +15,17 @@ internal sealed class RowHistory(MachineState state, ITable table, byte[] prefix
     /// </summary>
     public (IEnumerable<Change> Changes, long? Next) SearchFeed(long below)
     {
-        var (slice, bytes) = (new List<(long Number, byte[] Stored)>(), 0);
+        var (slice, bytes) = (new List<(long Number, byte[] Stored, List<byte[]> Parts)>(), 0L);
         using var cursor = state.Store.Entries.OpenCursor();
         cursor.SeekDown(OwnKeys.Of(OwnEntry.Change, below), OwnKeys.Of(OwnEntry.Change, Clock.Read(state.Store).LastDropped));
         for (; cursor.IsValid && bytes < SliceBytes; cursor.Next())
         {
-            slice.Add((OwnKeys.NumberOf(cursor.Key), cursor.Value.ToArray()));
-            bytes += cursor.Value.Length;
+            var (number, stored) = (OwnKeys.NumberOf(cursor.Key), cursor.Value.ToArray());
+            slice.Add((number, stored, ChangeEncoding.PartsOf(stored).Read(state.Store, number)));
+            bytes += Journal.SizeOf(stored);
         }
 
-        var changes = slice.Select(one => Reduce(ChangeEncoding.TryRead(one.Number, one.Stored)!));
+        var changes = slice.Select(one => Reduce(ChangeEncoding.TryRead(one.Number, one.Stored)!, one.Parts));
         return (changes.Where(change => change.Rows is not []), cursor.IsValid ? slice[^1].Number : null);
     }
 
@@ -53,9 +54,10 @@ internal sealed class RowHistory(MachineState state, ITable table, byte[] prefix
         };
     }
 
-    private Change Reduce(Change change)
+    private Change Reduce(Change change, List<byte[]> parts)
     {
-        change.Rows = change.Rows?.Where(row => row.Table == table.Name && HasPrefix(row)).ToList();
+        var rows = parts is [] ? change.Rows : parts.SelectMany(part => RowParts.RowsIn(part));
+        change.Rows = rows?.Where(row => row.Table == table.Name && HasPrefix(row)).ToList();
         return change;
     }
 

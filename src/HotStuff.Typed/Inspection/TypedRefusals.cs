@@ -22,7 +22,7 @@ internal static class TypedRefusals
             AnswerKind.OutOfTime => new("outOfTime", Code: null, "its deadline is far from the chain's time: check the client's clock"),
             AnswerKind.RequestReused => new("requestReused", Code: null, "an earlier, different command has its request id"),
             AnswerKind.NoRoom => new("noRoom", Code: null, "the caller's share of the stored responses is full"),
-            AnswerKind.Migrating => new("migrating", Code: null, "a new version is migrating rows"),
+            AnswerKind.Migrating => new("migrating", Code: null, "a migration or overdue timers came first, or its block was full"),
             // The other kinds tell subscribers where the change feed is.
             _ => null,
         };

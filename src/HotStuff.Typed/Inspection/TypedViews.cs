@@ -108,9 +108,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
     }
 
     public override JsonArray? RowsOfChange(long number) =>
-        store.Entries.TryGet(OwnKeys.Of(OwnEntry.Change, number), out var bytes) && ChangeEncoding.TryRead(number, bytes)?.Rows is { } rows
-            ? new JsonArray([.. rows.Select(DescribeRow)])
-            : null;
+        Journal.Find(store, number)?.Rows is { } rows ? new JsonArray([.. rows.Select(DescribeRow)]) : null;
 
     public override (string? Name, JsonNode? Arguments) Decode(ReadOnlySpan<byte> command) => Envelope.Read(command) switch
     {
@@ -234,7 +232,7 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         new JsonObject
         {
             ["due"] = Shown.Time(DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(MaxTime, OwnKeys.NumberOf(key)))),
-            ["number"] = BinaryPrimitives.ReadInt64BigEndian(OwnKeys.RestOf(key)),
+            ["number"] = TimerQueue.NumberOf(key),
             ["name"] = Encoding.UTF8.GetString(Envelope.NameOf(call.Bytes)),
             ["command"] = Shown.Json(Envelope.JsonOf(call.Bytes)),
         },
@@ -245,7 +243,9 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
         var number = OwnKeys.NumberOf(key);
         if (stored.IsTruncated || ChangeEncoding.TryRead(number, stored.Bytes) is not { } change)
             return Shown.Marked(new JsonObject { ["number"] = number, ["height"] = ChangeEncoding.HeightOf(stored.Bytes) }, stored);
-        return Describe(change);
+
+        // The rows in parts are more than an item may have.
+        return Shown.Marked(Describe(change), stored with { FullLength = int.CreateSaturating(stored.FullLength + change.Parts.Bytes) });
     }
 
     private JsonObject Describe(Change change) => new()

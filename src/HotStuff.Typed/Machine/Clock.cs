@@ -14,6 +14,12 @@ internal enum VersionPhase : byte
     Migrating = 2,
 }
 
+/// <summary>How far the timers have come that are due, but need more than one block.</summary>
+/// <param name="Newest">The number of the last timer that was set before the first of these blocks.</param>
+/// <param name="Due">The due time of the next timer.</param>
+/// <param name="Number">The number of the next timer.</param>
+internal readonly record struct TimerBacklog(long Newest, long Due, long Number);
+
 /// <summary>The state's counters, stored in one entry. Times are Unix milliseconds.</summary>
 internal record struct Clock
 {
@@ -84,6 +90,15 @@ internal record struct Clock
     /// <summary>Responses that were stored in format 3 are valid until this time at most. Stored from format 4.</summary>
     public long Format3ResponsesUntil { get; set; }
 
+    /// <summary>The height of the last command. Earlier formats than 5 store neither this nor the following counters.</summary>
+    public long BlockHeight { get; set; }
+
+    /// <summary>What that block has written, by the weights of <see cref="BlockRoom"/>.</summary>
+    public long BlockBytes { get; set; }
+
+    /// <summary>The default value unless requests wait for timers.</summary>
+    public TimerBacklog Backlog { get; set; }
+
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
 
     public static Clock Read(EntryStore store)
@@ -116,12 +131,15 @@ internal record struct Clock
             UnnamedResponseBytes = from.Int64(),
             NextNamedExpiry = from.Int64(),
             Format3ResponsesUntil = from.Int64(),
+            BlockHeight = from.Int64(),
+            BlockBytes = from.Int64(),
+            Backlog = new TimerBacklog(from.Int64(), from.Int64(), from.Int64()),
         };
     }
 
     public readonly void Write(EntryStore store)
     {
-        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1 + (3 * 8)];
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (7 * 8) + 4 + 1 + (8 * 8)];
         var writer = new CanonicalWriter(bytes);
         writer.Int32(Version);
         Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
@@ -141,6 +159,8 @@ internal record struct Clock
 
         if (Format >= 4)
             writer.Int64(Format3ResponsesUntil);
+        if (Format >= 5)
+            Write(ref writer, [BlockHeight, BlockBytes, Backlog.Newest, Backlog.Due, Backlog.Number]);
         store.Put(Key, bytes[..writer.Length]);
     }
 

@@ -39,12 +39,13 @@ internal sealed class CommandPath(
 
         if (responses.CheckDeadline(envelope) is { } untimely)
             return untimely;
-        if (state.IsMigrating)
+        if (state.IsBusy || !state.Room.AdmitsCaller)
             return [(byte)AnswerKind.Migrating];
         if (request is not null && !responses.HasRoomFor(command))
             return [(byte)AnswerKind.NoRoom];
 
         var response = handlers.Run(envelope.Body, request, ChangeCause.Client);
+        state.Room.Add(response.Length);
         var isStored = responses.TryAdd(command, response, hasChangedState: state.LastRun.Change is not null);
         return isStored ? response : [(byte)AnswerKind.NotStored, .. response];
     }

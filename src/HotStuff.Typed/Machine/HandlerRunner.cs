@@ -18,6 +18,7 @@ internal sealed class HandlerRunner(
     {
         if (call.Length > MaxCallBytes || declarations.Find(Envelope.NameOf(call), isQuery, state.Version) is not { } handler)
             return null;
+        using var culture = new CultureScope(state.Format);
         try
         {
             var record = JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request);
@@ -38,8 +39,12 @@ internal sealed class HandlerRunner(
         if (cause != ChangeCause.Timer && state.Version >= handler.TimerOnlySince)
             return Envelope.Answer(AnswerKind.Denied, "only a timer may run this command");
 
+        // Not in TryParse, because a stored timer and the retry of a command that ran in an earlier format must be read as they were.
+        if (cause != ChangeCause.Timer && state.Format.WhyIncomplete(Envelope.JsonOf(call), handler) is { } gap)
+            return Envelope.Answer(AnswerKind.NotUnderstood, gap);
+
         var before = state.Clock;
-        using var scope = new TableScope(state.Tables, isCommand: !handler.IsQuery);
+        using var scope = new TableScope(state, isCommand: !handler.IsQuery);
         var answer = Invoke(handler, record);
         if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota(Allowance.Quota))
             answer = state.Format.Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
@@ -80,7 +85,8 @@ internal sealed class HandlerRunner(
     {
         if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
             return Envelope.Answer(AnswerKind.Denied, denial);
-        var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(state.JsonRules).Answer, state.Format.Text);
+        var json = state.JsonRules;
+        var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(json).Answer, state.Format.Text, json.MaxDepth);
         return handler.IsQuery || answer.Length <= MaxResponseBytes
             ? [(byte)AnswerKind.Answer, .. answer]
             : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");

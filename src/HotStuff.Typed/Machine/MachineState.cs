@@ -7,6 +7,7 @@ namespace HotStuff.Typed;
 /// <summary>The state of a typed service as the running request sees it.</summary>
 internal sealed class MachineState
 {
+    private readonly IServiceRules _rules;
     private readonly TypedFormats _formats;
     private Clock _clock;
     private CommandContext _context;
@@ -14,20 +15,31 @@ internal sealed class MachineState
 
     public MachineState(IServiceRules rules)
     {
+        _rules = rules;
         Tables = new CommandStore(Store);
         Budget = new OperationBudget(rules, this);
+        Room = new BlockRoom(this);
         Retention = new ResponseRetention(rules, this);
         _formats = new TypedFormats(this, rules);
     }
 
     /// <summary>The committed entries.</summary>
     public EntryStore Store { get; } = new(
-        KeyValueFormat.Instance, [0, (byte)OwnEntry.UnnamedResponse], [0, (byte)OwnEntry.NamedResponse], [0, (byte)OwnEntry.Change]);
+        KeyValueFormat.Instance,
+        [0, (byte)OwnEntry.UnnamedResponse],
+        [0, (byte)OwnEntry.NamedResponse],
+        [0, (byte)OwnEntry.Change],
+        [0, (byte)OwnEntry.RowPart]);
 
     /// <summary>The entries with the request's own writes, which can be rolled back.</summary>
     public CommandStore Tables { get; }
 
     public OperationBudget Budget { get; }
+
+    public BlockRoom Room { get; }
+
+    /// <inheritdoc cref="TypedStateMachine.StepBytes"/>
+    public int StepBytes => _rules.StepBytes;
 
     public ResponseRetention Retention { get; }
 
@@ -46,6 +58,9 @@ internal sealed class MachineState
     public int Version => Math.Max(1, _clock.Version);
 
     public bool IsMigrating => _clock.Phase == VersionPhase.Migrating;
+
+    /// <summary>Whether requests must wait, because a migration or the due timers need further blocks.</summary>
+    public bool IsBusy => IsMigrating || _clock.Backlog != default;
 
     /// <summary>The last version whose start is complete.</summary>
     public int VersionBegun => IsMigrating ? _clock.Version - 1 : _clock.Version;
@@ -86,6 +101,7 @@ internal sealed class MachineState
         Journal.LetTimePass(ref _clock, time - _clock.Time);
         _clock.Time = time;
         TypedFormats.Raise(ref _clock, context.TypedFormat, Retention);
+        Room.BeginCommand();
     }
 
     public void AdmitCaller()

@@ -5,12 +5,14 @@ namespace HotStuff.Typed;
 /// <summary>The second byte of internal keys, which are not table rows. Their first byte is 0 (docs/internals/typed-encoding.md).</summary>
 internal enum OwnEntry : byte
 {
+    BlockShare = (byte)'b',
     Clock = (byte)'c',
     Expiry = (byte)'e',
     UnmigratedRow = (byte)'f',
     UnnamedResponse = (byte)'g',
     Index = (byte)'i',
     Change = (byte)'j',
+    RowPart = (byte)'k',
     NamedResponse = (byte)'l',
     RequestId = (byte)'n',
     Format1Response = (byte)'r',

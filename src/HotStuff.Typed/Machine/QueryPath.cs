@@ -20,6 +20,8 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
             result.Write([(byte)AnswerKind.Migrating]);
         else if (request.Kind == RequestKind.Changes && RowsRequest.Is(request.Body))
             ListRows(context, RowsRequest.Read(request.Body), result);
+        else if (request.Kind == RequestKind.Changes && PartRequest.Is(request.Body))
+            feed.Write(PartRequest.Read(request.Body), result);
         else if (request.Kind == RequestKind.Changes)
             feed.Write(PageRequest.Read(request.Body), result);
         else
@@ -36,7 +38,8 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
             return true;
         }
 
-        var needsBlock = state.Clock.NextTimer <= next.Time?.ToUnixTimeMilliseconds()
+        var needsBlock = state.IsBusy
+            || state.Clock.NextTimer <= next.Time?.ToUnixTimeMilliseconds()
             || state.VersionBegun < next.Version
             || state.Clock.Format < next.TypedFormat;
         if (needsBlock || Envelope.Read(query) is not { Kind: RequestKind.Query } request)
@@ -75,7 +78,7 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
         if (request is null)
             return null;
         var name = request is ReadChanges ? RequestLabels.ChangesName : request.GetType().Name;
-        using var scope = new TableScope(state.Tables, isCommand: false);
+        using var scope = new TableScope(state, isCommand: false);
         try
         {
             if (request is ReadChanges && grant.Scope.Length > 0 && feed.FilterFor(grant) is null)
@@ -100,5 +103,5 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
     }
 
     private byte[] Run(ReadOnlySpan<byte> call) =>
-        state.IsMigrating ? [(byte)AnswerKind.Migrating] : handlers.Run(call, handlers.TryParse(call, isQuery: true), ChangeCause.Client);
+        state.IsBusy ? [(byte)AnswerKind.Migrating] : handlers.Run(call, handlers.TryParse(call, isQuery: true), ChangeCause.Client);
 }

@@ -1,15 +1,23 @@
+using HotStuff.StateMachine;
+
 namespace HotStuff.Typed;
 
-/// <summary>Lets the rules use the tables. Its end rolls back all writes that are not committed.</summary>
+/// <summary>Lets the rules run and use the tables. Its end rolls back all writes that are not committed.</summary>
 internal readonly ref struct TableScope
 {
     private readonly CommandStore _tables;
+    private readonly CultureScope _culture;
 
-    public TableScope(CommandStore tables, bool isCommand)
+    public TableScope(MachineState state, bool isCommand)
     {
-        tables.Begin(isCommand);
-        _tables = tables;
+        state.Tables.Begin(isCommand);
+        _tables = state.Tables;
+        _culture = new CultureScope(state.Format);
     }
 
-    public void Dispose() => _tables.End();
+    public void Dispose()
+    {
+        _culture.Dispose();
+        _tables.End();
+    }
 }

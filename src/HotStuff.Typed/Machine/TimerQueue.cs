@@ -1,9 +1,17 @@
+using System.Buffers.Binary;
 namespace HotStuff.Typed;
 
 /// <summary>The timers: commands that are stored in the order of their due times.</summary>
 internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, TypedViews views, RequestLabels labels)
 {
     private const int MaxCallBytes = HandlerRunner.MaxResponseBytes;
+
+    // What a timer weighs in a block besides its writes. It also bounds the time of a step whose timers write nothing.
+    private const int TimerBytes = 256;
+
+    private TimerBacklog All => new(Newest: state.Clock.Timers, Due: state.Clock.NextTimer, Number: 0);
+
+    public static long NumberOf(byte[] key) => BinaryPrimitives.ReadInt64BigEndian(OwnKeys.RestOf(key));
 
     /// <summary>Returns the due time, in Unix milliseconds.</summary>
     public long Add(DateTimeOffset at, object command)
@@ -39,14 +47,37 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
         return true;
     }
 
+    /// <summary>Runs the timers that are due, or one block's share of them.</summary>
+    /// <remarks>
+    /// Requests wait until the timers that existed at the start of a backlog have caught up. The timers that those set run afterwards,
+    /// because otherwise enough periodic timers would keep all requests waiting forever.
+    /// </remarks>
     public void RunDue()
     {
-        if (state.Clock.NextTimer > state.Clock.Time || state.IsMigrating)
+        ref var clock = ref state.Clock;
+        if (clock.NextTimer > clock.Time || state.IsMigrating || !state.Room.MayRunTimers)
             return;
-        var (key, due) = OwnKeys.FirstFrom(state.Store, OwnKeys.Of(OwnEntry.Timer, state.Clock.NextTimer));
-        for (; due <= state.Clock.Time; (key, due) = OwnKeys.FirstFrom(state.Store, key!))
-            Run(key!);
-        state.Clock.NextTimer = due;
+        var hadBacklog = clock.Backlog != default;
+        clock.Backlog = Step(hadBacklog ? clock.Backlog : All);
+        if (hadBacklog && clock.Backlog == default)
+            Step(All);
+        state.Room.StartAgain();
+    }
+
+    /// <summary>Returns the rest, or the default value if there is none.</summary>
+    private TimerBacklog Step(TimerBacklog timers)
+    {
+        state.Room.StartAgain();
+        var (key, due) = OwnKeys.FirstFrom(state.Store, OwnKeys.Of(OwnEntry.Timer, timers.Due, OwnKeys.BytesOf(timers.Number)));
+        for (; due <= state.Clock.Time && !state.Room.IsFull; (key, due) = OwnKeys.FirstFrom(state.Store, [.. key!, 0]))
+        {
+            if (NumberOf(key!) <= timers.Newest)
+                Run(key!);
+            state.Room.Add(TimerBytes);
+        }
+
+        state.Clock.NextTimer = OwnKeys.FirstFrom(state.Store, OwnKeys.Of(OwnEntry.Timer, state.Clock.NextTimer)).Number;
+        return due <= state.Clock.Time ? timers with { Due = due, Number = NumberOf(key!) } : default;
     }
 
     private void Run(byte[] key)
@@ -65,7 +96,7 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
     private byte[] Encode(object command)
     {
         var replacements = Utf8TextEncoder.Replacements;
-        var call = Envelope.Call(command, state.Version, state.Format.Text);
+        var call = Envelope.Call(command, state.JsonRules, state.Format.Text);
         var hasInvalidText = Utf8TextEncoder.Replacements != replacements;
         if (call.Length > MaxCallBytes)
             throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxCallBytes}.");

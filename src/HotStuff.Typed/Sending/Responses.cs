@@ -15,7 +15,10 @@ internal static class Responses
         };
 
     public static HotStuffClientException Migrating() =>
-        new(ClientFailure.Overloaded, "a new version of the rules is migrating rows; retry when it has begun") { MayHaveRun = false };
+        new(ClientFailure.Overloaded, "the replicas are migrating rows, running overdue timers or writing large commands; retry later")
+        {
+            MayHaveRun = false,
+        };
 
     /// <summary>Returns the JSON of a successful response, and throws for any other.</summary>
     public static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, IHotStuffClient client, bool isNamed = false)

@@ -13,6 +13,9 @@ internal sealed record EntryRange(byte[] Prefix, byte[] First, byte[] Limit, boo
 {
     private const int TagBytes = 4;
 
+    /// <summary>Whether the rules have selected by leading parts of the key.</summary>
+    public bool IsWithin { get; init; }
+
     public static EntryRange Of(byte[] prefix) => new(prefix, prefix, KeyValueCommand.EndOf(prefix), IsDescending: false);
 
     public EntryRange From(byte[] first) => IsBelow(First, first) ? this with { First = first } : this;

@@ -19,7 +19,7 @@ namespace HotStuff.Typed;
 /// A string, Guid, bool, integer, enum, DateOnly or DateTimeOffset, or a tuple or record of these. Strings are ordered by code point. Table
 /// name and key have up to 1,000 bytes together.
 /// </typeparam>
-/// <typeparam name="TRow">A type that can be written as JSON, of up to 16 MiB.</typeparam>
+/// <typeparam name="TRow">A type that can be written as JSON, of up to 8 MB.</typeparam>
 [SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Table is the usual term.")]
 public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     where TKey : notnull
@@ -110,6 +110,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             Owner.Format.CheckWrite(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
             Owner.Format.CheckKey(_name, bytes);
+            if (row.Length > Owner.Format.MaxRowBytes)
+                throw CallerMistakeException.RowTooLarge(_name, row.Length, Owner.Format.MaxRowBytes);
             var isNew = !State.Contains(bytes);
             var updates = PlanIndexes(bytes, row);
             State.Put(bytes, row);
@@ -160,7 +162,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     /// <summary>All rows in key order, as a range that can be narrowed, reversed and read in pages.</summary>
     public TableRange<TKey, TKey, TRow> ByKey() =>
-        new(State, Owner.Budget, _keys, EntryRange.Of(_prefix), entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));
+        new(new RowSource<TKey, TRow>(Owner, State, _keys, Find: entry => entry, Parse), EntryRange.Of(_prefix));
 
     /// <summary>The rows in one of the table's indexes, as a range that can be narrowed, reversed and read in pages.</summary>
     /// <exception cref="ArgumentException">The index was not passed to the table's constructor.</exception>
@@ -173,7 +175,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             ?? throw new ArgumentException($"The index {declared.Name} was not passed to the table {_name}.", nameof(index));
         if (!IsActive(stored))
             throw new InvalidOperationException($"Use the index {declared.Name} of the table {_name} only if Version >= {declared.Since}.");
-        return new(State, Owner.Budget, stored.KeyFormat, EntryRange.Of(stored.Prefix), entry => RowAt(stored, entry.Key));
+        var source = new RowSource<TKey, TRow>(Owner, State, stored.KeyFormat, Find: entry => RowAt(stored, entry.Key), Parse);
+        return new(source, EntryRange.Of(stored.Prefix));
     }
 
     /// <summary>Declares a migration for <see cref="TypedStateMachine.MigrationsTo"/>, which visits all rows in key order.</summary>
@@ -249,12 +252,14 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         }
     }
 
-    private KeyValuePair<TKey, TRow> RowAt(StoredIndex index, byte[] entry)
+    private KeyValuePair<TKey, TRow> Parse(KeyValuePair<byte[], byte[]> row) => KeyValuePair.Create(KeyOf(row.Key), RowOf(row.Value));
+
+    private KeyValuePair<byte[], byte[]> RowAt(StoredIndex index, byte[] entry)
     {
         byte[] key = [.. _prefix, .. index.RowKeyOf(entry)];
         var json = Read(key) ?? throw new InvalidOperationException(
             $"The index {index.Declaration.Name} lists a row that the table {_name} lacks. Has the function of its key changed?");
-        return KeyValuePair.Create(KeyOf(key), RowOf(json));
+        return KeyValuePair.Create(key, json);
     }
 
     private bool IsActive(StoredIndex index) => index.Declaration.Since <= Owner.Version;

@@ -3,11 +3,15 @@ using System.Diagnostics.CodeAnalysis;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// An invalid key, cursor or page size. These usually come from the request, so the caller gets
+/// An invalid key, cursor, page size or row size. These usually come from the request, so the caller gets
 /// <see cref="RefusalKind.NotUnderstood"/>. The message is part of the response.
 /// </summary>
 [SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentException.")]
-internal sealed class CallerMistakeException(string message) : ArgumentException(message);
+internal sealed class CallerMistakeException(string message) : ArgumentException(message)
+{
+    public static CallerMistakeException RowTooLarge(string table, int bytes, int limit) =>
+        new(FormattableString.Invariant($"a row of the table {table} has {bytes} bytes; allowed: {limit}"));
+}
 
 /// <summary>A range's key, or a part of it, is null. An empty range would wrongly say that no row has that key.</summary>
 [SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentNullException.")]

@@ -19,22 +19,10 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
 {
     private const int MaxPageSize = 1000;
 
-    private readonly CommandStore _store;
-    private readonly OperationBudget _budget;
-    private readonly KeyFormat _order;
+    private readonly RowSource<TKey, TRow> _source;
     private readonly EntryRange _entries;
-    private readonly Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> _read;
 
-    internal TableRange(
-        CommandStore store, OperationBudget budget, KeyFormat order, EntryRange entries,
-        Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> read)
-    {
-        _store = store;
-        _budget = budget;
-        _order = order;
-        _entries = entries;
-        _read = read;
-    }
+    internal TableRange(RowSource<TKey, TRow> source, EntryRange entries) => (_source, _entries) = (source, entries);
 
     /// <summary>The rows with exactly this key.</summary>
     public TableRange<TOrder, TKey, TRow> EqualTo(TOrder key) => With(_entries.StartingWith(BytesOf(key)));
@@ -49,7 +37,7 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     public TableRange<TOrder, TKey, TRow> Between(TOrder first, TOrder limit) => From(first).Before(limit);
 
     /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
-    /// <remarks>A second call selects by the first part again. To select by several parts, pass them to one call.</remarks>
+    /// <exception cref="InvalidOperationException">This is the range's second <c>Within</c>. Pass all parts to one call.</exception>
     public TableRange<TOrder, TKey, TRow> Within<TFirst>(TFirst first)
         where TFirst : notnull => StartingWith([first]);
 
@@ -62,7 +50,7 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     public TableRange<TOrder, TKey, TRow> Descending() => With(_entries with { IsDescending = true });
 
     /// <summary>Reads one page of rows. An invalid size or cursor ends the request with <see cref="RefusalKind.NotUnderstood"/>.</summary>
-    /// <param name="size">The maximum number of rows, from 1 to 1,000.</param>
+    /// <param name="size">The maximum number of rows, from 1 to 1,000. A page ends earlier if its rows would exceed 4 MiB.</param>
     /// <param name="cursor">The <see cref="TablePage{TItem}.Next"/> of the previous page; null or empty for the first page.</param>
     public TablePage<TRow> ToPage(int size, string? cursor) => ToPage(size, cursor, (_, row) => row);
 
@@ -74,27 +62,49 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
             throw new CallerMistakeException(FormattableString.Invariant($"the page size is {size}; allowed: 1 to {MaxPageSize}"));
         var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(cursor);
         // One more entry tells whether there is a next page.
-        var entries = _budget.SpendOn(rest.Scan(_store)).Take(size + 1).ToList();
-        var rows = entries.Take(size).Select(_read).ToList();
-        var next = entries.Count > size ? _entries.CursorAt(entries[size - 1].Key) : null;
+        var entries = FittingPage(_source.Scan(rest).Take(size + 1), withNext: true).ToList();
+        var rows = FittingPage(entries.Take(size).Select(_source.Find), withNext: false).Select(_source.Parse).ToList();
+        var next = entries.Count > rows.Count ? _entries.CursorAt(entries[rows.Count - 1].Key) : null;
         return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], next);
     }
 
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => _budget.SpendOn(_entries.Scan(_store)).Select(_read).GetEnumerator();
+    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() =>
+        _source.Scan(_entries).Select(entry => _source.Parse(_source.Find(entry))).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_store, _budget, _order, entries, _read);
+    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_source, entries);
+
+    /// <summary>The first entry, and those that fit into a page with it.</summary>
+    private IEnumerable<KeyValuePair<byte[], byte[]>> FittingPage(IEnumerable<KeyValuePair<byte[], byte[]>> entries, bool withNext)
+    {
+        var bytes = 0L;
+        foreach (var (index, entry) in entries.Index())
+        {
+            bytes += entry.Key.Length + entry.Value.Length;
+            var fits = index == 0 || bytes <= _source.State.Format.MaxPageBytes;
+            if (fits || withNext)
+                yield return entry;
+            if (!fits)
+                yield break;
+        }
+    }
 
     private byte[] BytesOf(TOrder key)
     {
-        if (key is null || _order.HasNullPart(key))
+        if (key is null || _source.Order.HasNullPart(key))
             throw new NullBoundException();
-        return _order.BytesOf(_entries.Prefix, key);
+        return _source.Order.BytesOf(_entries.Prefix, key);
     }
 
-    private TableRange<TOrder, TKey, TRow> StartingWith(object[] parts) => Array.Exists(parts, part => part is null)
-        ? throw new NullBoundException()
-        : With(_entries.StartingWith(_order.BytesOfLeading(_entries.Prefix, parts)));
+    private TableRange<TOrder, TKey, TRow> StartingWith(object[] parts)
+    {
+        if (Array.Exists(parts, part => part is null))
+            throw new NullBoundException();
+        // It would select by the first part again, although it reads like a selection by the next one.
+        if (_entries.IsWithin && !_source.State.Format.AllowsSecondWithin)
+            throw new InvalidOperationException("This range has a Within already. Pass all parts to one call, as in Within(a, b).");
+        return With(_entries.StartingWith(_source.Order.BytesOfLeading(_entries.Prefix, parts)) with { IsWithin = true });
+    }
 }

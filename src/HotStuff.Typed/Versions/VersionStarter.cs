@@ -24,7 +24,7 @@ internal sealed class VersionStarter(
         {
             var number = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{state.VersionBegun + 1}"));
             using var mark = views.Running.BeginOwn(CallKind.VersionStart, state.Context.Height, new(number, arguments: []));
-            using var scope = new TableScope(state.Tables, isCommand: true);
+            using var scope = new TableScope(state, isCommand: true);
             state.Clock.Phase = Continue(walk);
             mayContinue = state.Clock.Phase == VersionPhase.InForce;
             if (!mayContinue)

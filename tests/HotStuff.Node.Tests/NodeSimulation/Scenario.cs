@@ -25,7 +25,7 @@ internal static class Scenario
                 SignedCommands = true,
                 BatchDigests = true,
                 PagedCheckpoints = true,
-                TypedFormat = 4,
+                TypedFormat = Consensus.ProtocolLimits.LatestTypedFormat,
                 SnapshotBlocks = NodePlan.MinSnapshotBlocks,
             },
             IsTyped = true,

@@ -113,8 +113,9 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public async Task A_change_that_is_too_large_for_the_feed_resets_the_copy()
+    public async Task Before_typed_format_5_a_change_that_is_too_large_for_the_feed_resets_the_copy()
     {
+        _chain.TypedFormat = 4;
         await _writer.SendAsync(new Shelve(0, 1, 1));
 
         await _copy.FollowAsync(_chain, _ => _copy.Resets.Count == 2, () => _writer.SendAsync(new Shelve(0, 3, 400_000)));

@@ -35,7 +35,7 @@ public sealed class OldestChangesTests
 
         Restore(changeBytes: 30);
 
-        Assert.Equal(30, oldest.Take(new Clock { LastChange = Changes, LastDropped = 1 })?.Length);
+        Assert.Equal(Journal.SizeOf(new byte[30]), oldest.Take(new Clock { LastChange = Changes, LastDropped = 1 })?.Size);
     }
 
     private OverlayEntries Restore(int changeBytes)

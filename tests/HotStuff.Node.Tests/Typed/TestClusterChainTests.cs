@@ -11,7 +11,7 @@ public sealed class TestClusterChainTests
 
     [Fact]
     public async Task Without_a_chain_a_test_cluster_keeps_its_released_formats() => Assert.Equal(
-        ("chained", new ProtocolLimits { SignedCommands = true, SnapshotBlocks = 100, TypedFormat = 4 }), await TermsAsync(new()));
+        ("chained", new ProtocolLimits { SignedCommands = true, SnapshotBlocks = 100, TypedFormat = 5 }), await TermsAsync(new()));
 
     private static async Task<(string, ProtocolLimits)> TermsAsync(TestClusterOptions options)
     {

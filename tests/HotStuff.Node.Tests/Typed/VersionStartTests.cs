@@ -236,6 +236,7 @@ public sealed class VersionStartTests
     [InlineData(3, "0.2.0-alpha", "0.4.0")]
     [InlineData(4, "0.2.0-alpha", "0.5.0-alpha.0.1")]
     [InlineData(4, "0.4.0-alpha.0.1", "0.40.0")]
+    [InlineData(5, "0.6.0+34d047e4", "0.7.0")]
     public void A_typed_format_is_not_submitted_to_replicas_that_lack_it(int format, string tooOld, string recent)
     {
         var current = FirstEpoch(format - 1);

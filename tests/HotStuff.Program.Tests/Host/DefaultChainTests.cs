@@ -12,7 +12,7 @@ public sealed class DefaultChainTests : IDisposable
         Protocol = "hotstuff2",
         Leaders = "shuffled",
         Signatures = "ed25519",
-        Limits = new ProtocolLimits { SignedCommands = true, BatchDigests = true, PagedCheckpoints = true, TypedFormat = 4 },
+        Limits = new ProtocolLimits { SignedCommands = true, BatchDigests = true, PagedCheckpoints = true, TypedFormat = 5 },
     };
 
     private readonly TemporaryDirectory _directory = new();

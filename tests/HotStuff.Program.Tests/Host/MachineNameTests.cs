@@ -59,7 +59,7 @@ public sealed class MachineNameTests : IDisposable
 
     [Theory]
     [InlineData("--machine Shop", "lower-case letters")]
-    [InlineData("--machine shop --typed-format 2", "add --typed-format 4")]
+    [InlineData("--machine shop --typed-format 2", "add --typed-format 5")]
     public async Task A_name_that_some_replica_could_not_read_is_rejected(string options, string problem) =>
         Assert.Contains(problem, (await InProcess.RunAsync(Words($"keygen --out @ {options}"))).FailedWith(2), StringComparison.Ordinal);
 

@@ -85,11 +85,11 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
         // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
         if (limits is { StorageQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3 or later: add --typed-format 4");
+            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3 or later: add --typed-format 5");
         if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3 or later: add --typed-format 4");
+            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3 or later: add --typed-format 5");
         if (limits is { HistoryQuota: not null, Format.MayHaveHistoryQuota: false })
-            throw new ConfigurationProblemException($"{source}: limits.historyQuota needs typed format 4: add --typed-format 4");
+            throw new ConfigurationProblemException($"{source}: limits.historyQuota needs typed format 4 or later: add --typed-format 5");
         // With one quota for all, any client could lock the others out.
         if (limits is { HistoryQuota: not null, Authorities: null })
             throw new ConfigurationProblemException($"{source}: limits.historyQuota needs authorities, which tell the members apart");
@@ -107,7 +107,7 @@ internal static class GenesisRules
         if (version > 1 && MachineNames.IsBuiltIn(limits.StateMachine))
             throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 with a built-in state machine");
         if (version > 1 && !limits.Format.MayBeginAtLaterVersion)
-            throw new ConfigurationProblemException($"{source}: stateMachineVersion {version} needs typed format 4: add --typed-format 4");
+            throw new ConfigurationProblemException($"{source}: stateMachineVersion {version} needs typed format 4 or later: add --typed-format 5");
     }
 
     public static void CheckOwnersReplicas(string source, ProtocolLimits limits, int nextReplica)

@@ -97,6 +97,12 @@ internal sealed class LedgerHistory(NodeWorld world)
             var due = byId[ends.Key].Time + ((Remind)_calls.Find(call => call.Id == ends.Key)!.Command).After ?? DateTimeOffset.MaxValue;
             if (ends.Count() > 1 || ends.Any(end => end.Kind == Kind.Alarm && end.Time < due))
                 world.Fail(Checks.TimerFiresOnce, $"reminder {ends.Key}, due at {due:O}, ended with {string.Join(" and ", ends)}");
+            var whilePending = postings[(int)byId[ends.Key].Number..(int)(ends.First().Number - 1)];
+            var overdue = whilePending.FindAll(posting => posting.Time >= due && posting.Time > byId[ends.Key].Time);
+            if (overdue.Find(posting => posting.Kind != Kind.Alarm) is { } early)
+                world.Fail(Checks.Linearizable, $"{early} ran before reminder {ends.Key}, which was due at {due:O}");
+            if (overdue.Exists(alarm => alarm.Time < ends.First().Time))
+                world.Count("timers left to a later block");
         }
     }
 

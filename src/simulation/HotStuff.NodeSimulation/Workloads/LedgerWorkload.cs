@@ -94,6 +94,8 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         var (dice, id) = (client.Dice, ++_lastId);
         switch (dice.Below(19))
         {
+            case 0 when id % 3 == 0:
+                return RemindTogetherAsync(client);
             case 0:
                 _reminders.Add(id);
                 return SendAsync(client, id, new Remind(id, dice.Chance(150) ? null : TimeSpan.FromMilliseconds(dice.Below(3000))));
@@ -146,6 +148,15 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         await ReadAsync(client, deposit.Account, isLinearizable: true);
         await SendAsync(client, deposit.Id, deposit);
         await ReadAsync(client, deposit.Account, isLinearizable: true);
+    }
+
+    /// <summary>Sets more timers than a block of typed format 5 runs.</summary>
+    private Task RemindTogetherAsync(SimulatedClient client)
+    {
+        var after = TimeSpan.FromMilliseconds(client.Dice.Below(3000));
+        var ids = Enumerable.Range(0, client.Dice.Between(6, 14)).Select(_ => ++_lastId).ToList();
+        _reminders.AddRange(ids);
+        return Task.WhenAll(ids.Select(id => SendAsync(client, id, new Remind(id, after))));
     }
 
     private async Task SweepAsync(SimulatedClient client)
@@ -289,8 +300,14 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
             return;
         var posting = TypedJson.ReadLeniently<Posting>(change.Answer.Span);
         _followed.Add(posting);
-        if (change.Rows?.Any(row => row.Is<long, Posting>("postings", out _, out var written) && written == posting) == false)
+        if (change.Parts != default)
+            World.Count("changes in parts");
+        // Only typed format 1 has neither versions nor rows.
+        if (change.Version is not null
+            && change.Rows?.Any(row => row.Is<long, Posting>("postings", out _, out var written) && written == posting) != true)
+        {
             World.Fail(Checks.ChangesInOrder, $"change {change.Number} lacks its row: {Encoding.UTF8.GetString(change.Command.Span)}");
+        }
     }
 
     /// <summary>Each valid request may leave one stored response.</summary>

@@ -10,8 +10,5 @@ internal sealed class Counter : TypedStateMachine
 {
     private readonly Table<string, long> _sums = new("sums");
 
-    // A request that reads or writes more rows fails, so a loop over them cannot hang the replicas.
-    public override long MaxTableOperationsIn(int version) => 100_000;
-
     public long Apply(Add add) => _sums[add.Name] = checked(_sums.GetValueOrDefault(add.Name) + add.Number);
 }

@@ -1,0 +1,18 @@
+namespace HotStuff.NodeSimulation.Tests;
+
+[Trait("Run", "long")]
+public sealed class TypedFormatTests
+{
+    private static readonly string[] OfFormat5 = ["timers left to a later block", "changes in parts"];
+
+    [Fact]
+    public void Bursts_of_timers_and_changes_in_parts_survive_crashes() => Busy(Scenario.Of("crash")).HoldsWith(OfFormat5);
+
+    [Fact]
+    public void A_chain_moves_to_format_5_with_timers_and_retries_in_flight() => Busy(Scenario.Of(NodeFaults.LifeCycle, "loss"))
+        .With(plan => plan with { Limits = plan.Limits with { TypedFormat = 4 }, Events = [LifeEvent.Limits] })
+        .HoldsWith(OfFormat5);
+
+    private static NodeSpec Busy(NodeSpec spec) =>
+        spec.With(plan => plan with { Clients = 3, Think = TimeSpan.FromMilliseconds(200), Healed = TimeSpan.FromSeconds(5) });
+}
