@@ -15,6 +15,13 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
     [
         .. MembershipMutants.All,
         new(
+            "a replay may change the rows of a block",
+            "src/HotStuff.Cluster/State/Divergence/StoredChecksums.cs",
+            "if (_current.OutcomeOf(block) is { } stored)",
+            "if (_current.OutcomeOf(block) is { } stored && stored == outcome)",
+            ["nodes: restart"],
+            ["NeverStops", "EqualStates"]),
+        new(
             "the signatures of an epoch that has ended prove a checkpoint",
             [
                 new("src/crypto/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),

@@ -36,7 +36,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public LinkCounters Links { get; } = new();
 
-    public BlockChecksums Checksums { get; } = new();
+    public BlockChecksums Checksums { get; } = new(new StoredChecksums(opened.Environment.OpenChecksums(settings), opened.Store));
 
     public PublishedReadIndex ReadIndex { get; } = new();
 
@@ -91,7 +91,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var peers = StartPeers(current);
         var archive = StartArchive();
         var snapshots = StartSnapshots(current, peers, archive);
-        var (executor, executorWatch) = StartExecutor(state, gateway, snapshots);
+        var (executor, executorWatch) = StartExecutor(state, opened.Environment.BuildOf(stateMachine), gateway, snapshots);
         Inspected = new InspectedReplica(executor, state.Inspector, _store, Time);
         var proofs = StartProofs(current, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
@@ -141,7 +141,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         Gateway = gateway;
         var served = new SyncStore(_store, _backend, genesis.ChainId);
-        Backups = StartWatched("backups", BackupServerActor.Props(served, _epochs.Known.LimitsIn, _served, LastBackup));
+        Backups = StartWatched("backups", BackupServerActor.Props(served, Checksums.Stored!, _epochs.Known.LimitsIn, _served, LastBackup));
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
 
@@ -154,6 +154,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     public void Dispose()
     {
         _hangFiles?.Dispose();
+        Checksums.Stored!.Dispose();
         _backend.Dispose();
     }
 
@@ -280,11 +281,12 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     {
         if (opened.Archive is not { } store)
             return null;
+        store.Checksums = Checksums.Stored;
         StartWatched("archive", ActorProps.Of(() => new ArchiveActor(store)).WithDispatcher(ConsensusSystem.WriterDispatcher));
         return store.Archiver;
     }
 
-    private (IActorRef Executor, IActorRef? Watch) StartExecutor(ReplicatedState state, IActorRef gateway, IActorRef snapshots)
+    private (IActorRef Executor, IActorRef? Watch) StartExecutor(ReplicatedState state, string build, IActorRef gateway, IActorRef snapshots)
     {
         var setup = new ExecutorSetup
         {
@@ -295,6 +297,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             HistoryBudget = Accounts.History,
             Height = _executed,
             Checksums = Checksums,
+            Build = build,
             Store = _store,
             StoreKeepsBlocks = settings.Durability != Durability.Memory,
             HasPeers = _epochs.Now.HasPeers,

@@ -4,6 +4,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
@@ -49,6 +50,11 @@ internal class NodeEnvironment(HostRuntime runtime)
         {
             ServesCommands = settings.State.IsOnDisk,
         };
+
+    public virtual IChecksumDisk OpenChecksums(NodeSettings settings) =>
+        settings.Durability == Durability.Memory ? new MemoryChecksums() : new ChecksumFolder(settings.DataDirectory);
+
+    public virtual string BuildOf(IStateMachine machine) => ProgramBuild.Of(machine);
 
     /// <summary>Null if the node keeps no archive.</summary>
     public virtual ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>

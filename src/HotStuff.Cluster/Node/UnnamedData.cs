@@ -20,7 +20,7 @@ internal sealed class UnnamedData(MachineFile file, IStateMachine machine, NodeS
     {
         try
         {
-            backend.Start(committed);
+            backend.Start(committed, replays: false);
         }
         catch (InvalidDataException e)
         {
@@ -33,14 +33,16 @@ internal sealed class UnnamedData(MachineFile file, IStateMachine machine, NodeS
     }
 
     /// <summary>After the replay, names the directory if the saved state was this state machine's.</summary>
-    public void Conclude(IStateBackend backend, ILoggingAdapter log)
+    public void Conclude(IStateBackend backend, StoredChecksums? checksums, ILoggingAdapter log)
     {
         if (_saved is not StateOrigin.Own)
         {
             // The right program must not resume from a state in which this one has skipped its commands.
             backend.Distrust();
-            if (_views.Origin is not StateOrigin.Own)
-                log.Warning("{0}", file.Doubt(machine.StateMachineName));
+            if (_views.Origin is StateOrigin.Own)
+                return;
+            checksums?.Withdraw(Height.Genesis);
+            log.Warning("{0}", file.Doubt(machine.StateMachineName));
         }
         // hotstuff node falls back to the key-value store, whose entries look like those of any StoredStateMachine.
         else if (machine.StateMachineName is not MachineNames.KeyValue || settings.Machine is not null)

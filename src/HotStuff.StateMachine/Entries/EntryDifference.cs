@@ -9,16 +9,18 @@ internal sealed class EntryDifference : IEntries
     private const int MaxShown = 3;
 
     private readonly EntryStore _store;
-    private readonly IEntries _entries;
     private EntryTable _before = new();
 
     public EntryDifference(EntryStore store)
     {
         store.SaveLedger();
-        (_store, _entries, store.Stored) = (store, store.Stored, this);
+        (_store, Wrapped, store.Stored) = (store, store.Stored, this);
     }
 
-    public long Count => _entries.Count;
+    /// <summary>The actual entries. They may be replaced by equal ones between commands.</summary>
+    public IEntries Wrapped { get; set; }
+
+    public long Count => Wrapped.Count;
 
     /// <summary>Returns the first few entries that changed since the last call, as text, and a digest of all changed entries.</summary>
     /// <param name="showsOwn">
@@ -31,7 +33,7 @@ internal sealed class EntryDifference : IEntries
         // Skips the ledger, which is not written by each command. The trailers show who has paid.
         for (before.Seek([0]); before.IsValid; before.Next())
         {
-            var exists = _entries.TryGet(before.Key, out var value);
+            var exists = Wrapped.TryGet(before.Key, out var value);
             if (exists ? !before.IsRemoval && value.SequenceEqual(before.Value) : before.IsRemoval)
                 continue;
             KeyValueFormat.Instance.WriteEntry(before.Key, value, all);
@@ -49,26 +51,26 @@ internal sealed class EntryDifference : IEntries
     public void Detach()
     {
         _store.SaveLedger();
-        _store.Stored = _entries;
+        _store.Stored = Wrapped;
     }
 
-    public IEntryCursor OpenCursor() => _entries.OpenCursor();
+    public IEntryCursor OpenCursor() => Wrapped.OpenCursor();
 
-    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) => _entries.TryGet(key, out value);
+    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) => Wrapped.TryGet(key, out value);
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         Save(key);
-        _entries.Put(key, value);
+        Wrapped.Put(key, value);
     }
 
     public void Delete(ReadOnlySpan<byte> key)
     {
         Save(key);
-        _entries.Delete(key);
+        Wrapped.Delete(key);
     }
 
-    public void ThrowIfFailed() => _entries.ThrowIfFailed();
+    public void ThrowIfFailed() => Wrapped.ThrowIfFailed();
 
     // A row's key starts with its table's name and a 0. The key without a 0 holds the table's row count.
     private static string? Show(ReadOnlySpan<byte> key, bool exists, ReadOnlySpan<byte> value, bool isRaw) =>
@@ -80,7 +82,7 @@ internal sealed class EntryDifference : IEntries
     {
         if (_before.TryFind(key, out _))
             return;
-        if (_entries.TryGet(key, out var value))
+        if (Wrapped.TryGet(key, out var value))
             _before.Put(key, value);
         else
             _before.PutRemoval(key);

@@ -18,6 +18,8 @@ public sealed class EventStore : StoredStateMachine
     /// <inheritdoc cref="MachineViews.WasRepeated"/>
     internal bool WasRepeated { get; private set; }
 
+    private protected override bool HasOwnRules => false;
+
     /// <summary>
     /// Reads need the read right, and writes the write right. A scope limits a grant to the space of that name. A space whose name begins
     /// with a member's id (<see cref="ClientGrant.Owner"/>) and a slash accepts writes only from that member's clients.

@@ -32,6 +32,9 @@ internal interface IStoredMachine
     /// </summary>
     uint TakeWritesChecksum() => 0;
 
+    /// <summary>The <see cref="Checksum"/> of the writes since the last call that a node stores, but that peers do not compare.</summary>
+    uint TakeUncomparedChecksum() => 0;
+
     /// <summary>Called after the entries have been replaced with the state at the given height.</summary>
     void OnRestored(Height height)
     {

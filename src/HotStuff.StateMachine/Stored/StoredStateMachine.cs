@@ -15,6 +15,7 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
 {
     private readonly EntryStore _store;
     private readonly CommandStore _state;
+    private uint _written;
 
     /// <summary>Creates an empty state.</summary>
     protected StoredStateMachine()
@@ -38,6 +39,9 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
 
     EntryStore IStoredMachine.Store => _store;
 
+    /// <summary>Whether a new build may have changed the rules. The checksum that shows this costs a read for each write.</summary>
+    private protected virtual bool HasOwnRules => true;
+
     /// <summary>The entries. Usable only during <see cref="OnCommand"/> and <see cref="OnQuery"/>.</summary>
     protected IStateStore State => _state;
 
@@ -48,6 +52,8 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
         try
         {
             OnCommand(context, command, result);
+            if (HasOwnRules)
+                _written = _state.AppendChanges(_written);
             _state.Commit();
         }
         finally
@@ -94,6 +100,8 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
 
     /// <inheritdoc cref="IProvableState.ReadEntries"/>
     public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole) => _store.Format.ReadEntries(snapshot, isWhole);
+
+    uint IStoredMachine.TakeUncomparedChecksum() => Interlocked.Exchange(ref _written, 0);
 
     void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys) => AddKeysToRead(command, keys);
 

@@ -22,12 +22,24 @@ internal abstract record OfflinePlan(string GenesisFile)
     [JsonIgnore]
     public WorkProgress Progress { get; init; } = WorkProgress.None;
 
+    /// <summary>Whether a block may produce something else than its stored checksum says.</summary>
+    public bool IgnoresChecksums { get; init; }
+
+    /// <inheritdoc cref="ReplayOptions.MaxMemoryBytes"/>
+    internal long MaxMemoryBytes { get; init; } = ReplayOptions.DefaultMaxMemoryBytes;
+
+    protected ReplayOptions Replay => new() { Progress = Progress, IgnoresChecksums = IgnoresChecksums, MaxMemoryBytes = MaxMemoryBytes };
+
+    /// <summary>The file that shows that a program has started, and has begun the work.</summary>
+    public static string BegunFileOf(string planFile) => planFile + ".begun";
+
     /// <summary>The file in which a program leaves the result of <see cref="Run"/>. Its own output may contain anything.</summary>
     public static string ReportFileOf(string planFile) => planFile + ".report";
 
     /// <summary>Runs in the service's program.</summary>
     public static void RunFile(string planFile, IStateMachine machine, WorkProgress progress)
     {
+        File.WriteAllBytes(BegunFileOf(planFile), []);
         var plan = JsonSerializer.Deserialize<OfflinePlan>(File.ReadAllBytes(planFile))! with { Progress = progress };
         File.WriteAllText(ReportFileOf(planFile), plan.Run(machine));
     }

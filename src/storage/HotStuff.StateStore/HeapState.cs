@@ -13,7 +13,7 @@ internal sealed class HeapState(ReplicatedState state, ChainId chain, ISnapshotS
     /// <summary>Receives the height of a snapshot that turns out to be damaged.</summary>
     public Action<Height> SnapshotDamaged { get; init; } = _ => { };
 
-    public void Start(Height committed) => this.RestoreNewest(snapshots, committed);
+    public void Start(Height committed, bool replays) => this.RestoreNewest(snapshots, committed);
 
     public bool TryRestore(SnapshotManifest snapshot) => snapshots.TryRead(snapshot, SnapshotDamaged, contents =>
     {
@@ -62,8 +62,8 @@ internal sealed class HeapState(ReplicatedState state, ChainId chain, ISnapshotS
 /// <summary>The steps of a restore that both backends share.</summary>
 internal static class SnapshotRestore
 {
-    public static void RestoreNewest(this IStateBackend backend, ISnapshotStore snapshots, Height committed) =>
-        _ = snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse().Any(snapshot => backend.TryRestore(snapshot.Manifest));
+    public static bool RestoreNewest(this IStateBackend backend, ISnapshotStore snapshots, Height committed) =>
+        snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse().Any(snapshot => backend.TryRestore(snapshot.Manifest));
 
     /// <summary>Reads a stored snapshot; false if it is absent or damaged.</summary>
     public static bool TryRead(this ISnapshotStore snapshots, SnapshotManifest snapshot, Action<Height> damaged, Func<Stream, bool> read)

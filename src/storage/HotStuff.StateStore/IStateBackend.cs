@@ -13,7 +13,9 @@ internal interface IStateBackend : IDisposable
     string? Damage { get; }
 
     /// <summary>Restores the newest usable state at or below the committed height. Without one, the state stays initial.</summary>
-    void Start(Height committed);
+    /// <param name="committed">The height of the store.</param>
+    /// <param name="replays">Whether to prefer a snapshot to a later saved state, so that the blocks after it are executed again.</param>
+    void Start(Height committed, bool replays);
 
     /// <summary>Replaces the state with a stored snapshot; false if the snapshot is absent or damaged.</summary>
     /// <exception cref="InvalidDataException">The snapshot is intact, but the state machine cannot read it.</exception>

@@ -105,7 +105,7 @@ internal sealed class StoredState : IStateBackend
     /// <summary>
     /// Resumes from the last write batch if its block is committed and the database is not suspect, and otherwise from a snapshot.
     /// </summary>
-    public void Start(Height committed)
+    public void Start(Height committed, bool replays = false)
     {
         var disk = _setup.Disk;
         _committedAtStart = committed;
@@ -113,7 +113,9 @@ internal sealed class StoredState : IStateBackend
         foreach (var name in disk.Names.Where(name => name is not (Live or SavedFeed.Name) && !Checkpoints.IsKept(name) && IsOwn(name)))
             disk.Delete(name);
         _entries.Load = Load;
-        if (_isSuspect || !TryResume())
+        // A replay gives up the database only if a snapshot or the blocks since genesis can replace it.
+        var isRestored = replays && !_isSuspect && this.RestoreNewest(_setup.Store.Snapshots, committed);
+        if (!isRestored && (_isSuspect || (replays && _setup.Store.OldestHeight <= Height.Genesis.Next) || !TryResume()))
         {
             DeleteLive();
             if (_setup.IsOnDisk)

@@ -148,6 +148,9 @@ public sealed class StoreException : HotStuffException
     /// <summary>Whether only the entries of the state are damaged, which the next startup repairs.</summary>
     internal bool IsDamagedState { get; init; }
 
+    /// <summary>Whether an offline replay of a block has produced something else than its stored checksum says.</summary>
+    internal bool IsDifferentReplay { get; init; }
+
     /// <summary>Whether the data may be intact, but this machine cannot read it now.</summary>
     internal bool IsLocal { get; init; }
 

@@ -8,7 +8,7 @@ internal static class NodeHunts
 {
     private const int Seeds = 300;
 
-    private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "stale"];
+    private static readonly string[] Faults = ["none", "clients", "upgrade", "liars,reconfigure", "stale", "restart"];
 
     // What the plan of a seed with a hostile member needs for each attack.
     private static readonly Dictionary<string, Action> Members = new(StringComparer.Ordinal)

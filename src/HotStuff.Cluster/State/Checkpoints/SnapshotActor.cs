@@ -57,6 +57,9 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>The first block after which no checkpoint has confirmed the state.</summary>
+    private Height Unconfirmed => (_last?.Height ?? Height.Genesis).Next;
+
     /// <inheritdoc/>
     protected override void PreStart()
     {
@@ -209,7 +212,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         _differing[own.Height] = others.Count;
         if (others.Count > _setup.Committee.MaxFaulty)
-            _setup.Checksums?.MarkDiverged(own.Height);
+            _setup.Checksums?.MarkDiverged(own.Height, since: Unconfirmed);
         if (_shares.MayAgree(own.Height, _setup.Committee.Size))
         {
             _log.Warning(
@@ -271,7 +274,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         if (_executor is null)
             throw new StoreException($"{problem}; move its data directory away and start it again, and it fetches the right state");
         _log.Error("{0}; fetching the certified state", problem);
-        _setup.Checksums?.MarkDiverged(certificate.Height);
+        _setup.Checksums?.MarkDiverged(certificate.Height, since: Unconfirmed);
         // The wrong entries have the name of the certified ones until the fetch ends, so a restart must verify them.
         _setup.Backend.Distrust();
         // A replica that diverges at every checkpoint must still prune.

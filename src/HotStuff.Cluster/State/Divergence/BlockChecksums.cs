@@ -7,9 +7,9 @@ namespace HotStuff.Cluster;
 /// Checksums of what the latest blocks produced on this replica, and whether the replica has diverged. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A checksum covers one block only, so it needs no stored state and is the same after a restart or a fetched snapshot.
+/// A checksum covers one block only, so it is the same after a restart or a fetched snapshot.
 /// </remarks>
-internal sealed class BlockChecksums
+internal sealed class BlockChecksums(StoredChecksums? stored = null)
 {
     public const int Capacity = 32 * 1024;
 
@@ -18,6 +18,9 @@ internal sealed class BlockChecksums
     private long _first;
     private long _end;
     private Height? _divergedAt;
+
+    /// <summary>The checksums that outlast the process.</summary>
+    public StoredChecksums? Stored => stored;
 
     /// <summary>The lowest height that has a checksum, and the height after the highest.</summary>
     public (long First, long End) Range
@@ -49,6 +52,22 @@ internal sealed class BlockChecksums
         return new BlockChecksum(Checksum.Append(0, id), outcome);
     }
 
+    /// <summary>The checksums of the block that a state has just executed: the one that peers compare, and the stored one.</summary>
+    public static (BlockChecksum Compared, uint Stored) Take(ReplicatedState state, IReadOnlyList<SegmentResults> results)
+    {
+        var compared = Of(state.Last!, results, state.Stored?.TakeWritesChecksum() ?? 0);
+        return (compared, compared.Outcome ^ (state.Stored?.TakeUncomparedChecksum() ?? 0));
+    }
+
+    /// <summary>Records the block that a state has just executed.</summary>
+    /// <exception cref="Storage.StoreException">It has produced something else before, or the disk has failed.</exception>
+    public void Record(ReplicatedState state, IReadOnlyList<SegmentResults> results)
+    {
+        var (compared, outcome) = Take(state, results);
+        stored?.Check(state.Last!, outcome);
+        Add(state.Height, compared);
+    }
+
     public void Add(Height height, BlockChecksum checksum)
     {
         lock (_lock)
@@ -64,6 +83,7 @@ internal sealed class BlockChecksums
     /// <summary>Forgets the checksums and the divergence of a state that a certified snapshot has replaced.</summary>
     public void Reset()
     {
+        stored?.Resume();
         lock (_lock)
             (_first, _divergedAt) = (_end, null);
     }
@@ -82,8 +102,11 @@ internal sealed class BlockChecksums
     }
 
     /// <summary>Records a divergence. True unless one was known already.</summary>
-    public bool MarkDiverged(Height height)
+    /// <param name="height">The block that has shown it.</param>
+    /// <param name="since">The first block that may be wrong, if that is an earlier one.</param>
+    public bool MarkDiverged(Height height, Height? since = null)
     {
+        stored?.Withdraw(since ?? height);
         lock (_lock)
         {
             var isNew = _divergedAt is null;

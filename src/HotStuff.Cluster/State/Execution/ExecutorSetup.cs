@@ -29,6 +29,9 @@ internal sealed record ExecutorSetup
     /// <summary>Receives the checksum of each executed block.</summary>
     public BlockChecksums? Checksums { get; init; }
 
+    /// <summary>The <see cref="ProgramBuild"/> that runs.</summary>
+    public string? Build { get; init; }
+
     public required IReplicaStore Store { get; init; }
 
     /// <summary>Whether blocks stay in the store until they are executed. An in-memory store drops them when it is full.</summary>
@@ -57,10 +60,11 @@ internal sealed record ExecutorSetup
     }
 
     /// <summary>Executes the next block, and records its checksum.</summary>
+    /// <exception cref="StoreException">The block has produced something else before.</exception>
     public IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
     {
         var results = State.Execute(block, took);
-        Checksums?.Add(block.Height, BlockChecksums.Of(block, results, State.Stored?.TakeWritesChecksum() ?? 0));
+        Checksums?.Record(State, results);
         return results;
     }
 }

@@ -25,14 +25,17 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         RestoredStore.LostEpochOf(setup.Store.LoadRecord()) is { } lost ? new DoubtfulBlocks(lost, setup.Store.CommittedHeight) : null;
 
     /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
-    /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
+    /// <exception cref="StoreException">The state is missing and there are no peers, or the replay differs.</exception>
     public void Start(Height committed)
     {
+        var stored = setup.Checksums?.Stored;
+        // A new build would otherwise be checked only by the replay after some later crash, when the old one may be gone.
         if (setup.Unnamed is null)
-            setup.Backend.Start(committed);
+            setup.Backend.Start(committed, replays: stored?.Build is { } previous && previous != setup.Build);
         if (!TryReplay(committed))
             MarkMissing();
-        setup.Unnamed?.Conclude(setup.Backend, log);
+        stored?.Build = setup.Build;
+        setup.Unnamed?.Conclude(setup.Backend, stored, log);
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>

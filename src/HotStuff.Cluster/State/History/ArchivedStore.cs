@@ -32,6 +32,9 @@ internal sealed class ArchivedStore : IReplicaStore
 
     public Archiver Archiver { get; }
 
+    /// <summary>The node's checksums, which the archive gets with the blocks.</summary>
+    public StoredChecksums? Checksums { get; set; }
+
     /// <summary>Lines for the node's log, which does not exist yet when the store is opened.</summary>
     public ConcurrentQueue<string> Warnings { get; } = new();
 
@@ -69,6 +72,8 @@ internal sealed class ArchivedStore : IReplicaStore
                 var hasMore = Archiver.Step();
                 // Only a step shows that the files are of this chain.
                 _directory.Claim();
+                using (var folder = new ChecksumFolder(_directory.FullName))
+                    Checksums?.CopyTo(folder);
                 Volatile.Write(ref _prunableBelow, Archiver.PrunableBelow.Number);
                 Volatile.Write(ref _archived, Archiver.Archived.Number);
                 if (IsFull)

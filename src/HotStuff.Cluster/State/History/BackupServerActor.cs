@@ -8,29 +8,34 @@ using Kind = HotStuff.ClientProtocol.BackupRequest.Types.Kind;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Reads blocks and snapshots for backups. Each reader has the rate limit and the protection from pruning of a peer that catches up.
+/// Reads blocks, their checksums and snapshots for backups. Each reader has the rate limit and the protection from pruning of a peer that
+/// catches up.
 /// </summary>
 internal sealed class BackupServerActor : UntypedActor, IWithTimers
 {
     private const int MaxBlocksBytes = 256 * 1024;
 
     private readonly IServedStore _store;
+    private readonly IChecksumSource _checksums;
     private readonly LastBackup _last;
     private readonly SyncServer _server;
     private readonly RequestQueues<Serve> _queues;
 
-    private BackupServerActor(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last)
+    private BackupServerActor(
+        IServedStore store, IChecksumSource checksums, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last)
     {
         _last = last;
         _store = store;
+        _checksums = checksums;
         _server = new SyncServer(store, limitsIn, _ => MaxBlocksBytes, served);
         _queues = new RequestQueues<Serve>(serve => serve.Reply(Answer(serve.Reader, serve.Request)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last) =>
-        ActorProps.Of(() => new BackupServerActor(store, limitsIn, served, last));
+    public static Props Props(
+        IServedStore store, IChecksumSource checksums, Func<Epoch, ProtocolLimits> limitsIn, ServedCheckpoints served, LastBackup last) =>
+        ActorProps.Of(() => new BackupServerActor(store, checksums, limitsIn, served, last));
 
     protected override void OnReceive(object message)
     {
@@ -64,6 +69,7 @@ internal sealed class BackupServerActor : UntypedActor, IWithTimers
             (Kind.Manifest, { } snapshot) => [Manifest(snapshot)],
             (Kind.Chunk, { } snapshot) => [Piece(new SyncRequest.Chunk(snapshot, (int)Math.Min(number.Number, int.MaxValue)))],
             (Kind.Pages, { } snapshot) => [Piece(new SyncRequest.Pages(snapshot, request.Argument.Memory))],
+            (Kind.Checksums, _) => [_checksums.Read(ChecksumPage.NumberOf(number)).Encoded.ToArray()],
             _ => [],
         };
         return new BackupReply { Parts = { parts.Select(UnsafeByteOperations.UnsafeWrap) } };

@@ -18,6 +18,7 @@ internal enum RecordKind : byte
     Pages = 7,
     UncommittedBlock = 8,
     End = 9,
+    Checksums = 10,
 }
 
 /// <summary>An unverified record. <paramref name="Next"/> is the offset after it.</summary>
@@ -39,10 +40,15 @@ internal sealed class RecordFile(Stream stream, string name, string type)
 
     public long Length => stream.Length;
 
+    /// <summary>The highest version of this type of file.</summary>
+    public int LatestVersion { get; init; } = Version;
+
     /// <summary>The offset of the first record.</summary>
     public long Start => Magic.Length + Digest.Size;
 
     private byte[] Magic { get; } = Encoding.ASCII.GetBytes($"hotstuff/{type}/{Version}\n");
+
+    private int VersionOffset => Magic.Length - 2;
 
     /// <summary>Replaces the content with the header.</summary>
     public void Begin(ChainId chain)
@@ -52,17 +58,26 @@ internal sealed class RecordFile(Stream stream, string name, string type)
         stream.Write([.. Magic, .. chain.Hash.ToArray()]);
     }
 
+    /// <summary>Declares that the file has records of a later version, so that older binaries do not take them for damage.</summary>
+    public void RaiseVersion(int version)
+    {
+        stream.Position = VersionOffset;
+        stream.Write([(byte)('0' + version)]);
+    }
+
     /// <exception cref="StoreException">The file has another type, version or chain.</exception>
     public void CheckHeader(ChainId chain)
     {
         var header = new byte[Start];
         stream.Position = 0;
         var found = header.AsSpan(0, stream.ReadAtLeast(header, header.Length, throwOnEndOfStream: false));
+        if (header[VersionOffset] - '0' is > Version and var version && version <= LatestVersion)
+            header[VersionOffset] = Magic[VersionOffset];
         if (found.Length < header.Length && found.CommonPrefixLength(Magic) == Math.Min(found.Length, Magic.Length))
             throw Truncated();
         if (!found.StartsWith(Magic))
         {
-            throw new StoreException(found.StartsWith(Magic.AsSpan(..^2))
+            throw new StoreException(found.StartsWith(Magic.AsSpan(..VersionOffset))
                 ? $"{name} has a format that this binary does not support: use the binary that wrote it"
                 : $"{name} is not a HotStuff {type} file");
         }

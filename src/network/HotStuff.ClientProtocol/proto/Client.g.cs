@@ -124,14 +124,15 @@ namespace HotStuff.ClientProtocol {
             "ZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdl",
             "GAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIK",
             "CgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2Vz",
-            "EgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi7QEKDUJhY2t1cFJlcXVl",
+            "EgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJlcXVl",
             "c3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1",
             "ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoI",
-            "YXJndW1lbnQYBCABKAwidgoES2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRI",
-            "RU5USUNBVEUQARIOCgpDSEVDS1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVD",
-            "SFVOSxAEEgkKBVBBR0VTEAUSCgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAci",
-            "LwoLQmFja3VwUmVwbHkSDQoFcGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIg",
-            "ASgIQhqqAhdIb3RTdHVmZi5DbGllbnRQcm90b2NvbGIGcHJvdG8z"));
+            "YXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoMQVVU",
+            "SEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMSCQoF",
+            "Q0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRFRBAH",
+            "Eg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEgAygM",
+            "EhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJvdG9j",
+            "b2xiBnByb3RvMw=="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -12348,6 +12349,10 @@ namespace HotStuff.ClientProtocol {
         /// the reader has verified and stored its backup; the reply is empty
         /// </summary>
         [pbr::OriginalName("COMPLETED")] Completed = 7,
+        /// <summary>
+        /// number: a height; the reply is the replica's page of block checksums, which only other replicas can confirm
+        /// </summary>
+        [pbr::OriginalName("CHECKSUMS")] Checksums = 8,
       }
 
     }
@@ -12590,4 +12595,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// dcec10aaed2e8d31e26a3b7a25beefa87e6acf05b40ef1b4b7d50455cc52c705 src/network/HotStuff.ClientProtocol/proto/client.proto
+// fe72f65449c3ec2349e88df210296435545570525374aef8178866fc29548802 src/network/HotStuff.ClientProtocol/proto/client.proto

@@ -18,6 +18,7 @@ internal sealed class AuditCommand : FileCommand
         "--program", "Executes the commands with the service's program, a .dll or an executable, and compares the checkpoints", "FILE");
 
     private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
+    private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "Executes the commands with the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("Executes the commands with this built-in state machine");
     private readonly Option<string?> _export = NewOption.FileOrPipe(
@@ -35,7 +36,7 @@ internal sealed class AuditCommand : FileCommand
         : base("audit", "Verifies an archive of blocks against the genesis file, and names the first missing or altered block.")
     {
         Add(_archives);
-        Add(_genesis, _program, _settings, _keyValue, _machine, _export, _clientsOnly, _skipReads, _backup, _minHeight);
+        Add(_genesis, _program, _settings, _keyValue, _machine, _export, _clientsOnly, _skipReads, _backup, _minHeight, _ignoreChecksums);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -71,6 +72,7 @@ internal sealed class AuditCommand : FileCommand
                 ? Path.GetFullPath(await files.PlainBackupAsync(backup, Genesis.Load(genesis)))
                 : null,
             SkipsReads = arguments.GetValue(_skipReads),
+            IgnoresChecksums = arguments.GetValue(_ignoreChecksums),
             MinHeight = arguments.GetValue(_minHeight) ?? 0,
             Progress = files.Progress,
         };

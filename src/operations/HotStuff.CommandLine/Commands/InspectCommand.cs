@@ -32,6 +32,7 @@ internal sealed class InspectCommand : FileCommand
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
     private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
+    private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
     private readonly Option<bool> _keyValue = NewOption.Flag("--key-value", "The chain runs the built-in key-value store");
     private readonly Option<string?> _machine = BuiltInMachines.Option("The built-in state machine of a chain that names none");
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes the page as JSON");
@@ -46,7 +47,7 @@ internal sealed class InspectCommand : FileCommand
     {
         Arguments.Add(_backup);
         Arguments.Add(_view);
-        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export, _archives);
+        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export, _archives, _ignoreChecksums);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -78,9 +79,8 @@ internal sealed class InspectCommand : FileCommand
         OfflinePlan plan = request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
             : export is null ? new InspectionPlan(genesis, file!, request!)
             : new ExportPlan(genesis, file!, request, export);
-        var report = program is not null
-            ? await program.RunAsync(plan, cancellationToken)
-            : (plan with { Progress = files.Progress }).Run(BuiltInMachines.Create(machine));
+        plan = plan with { Progress = files.Progress, IgnoresChecksums = arguments.GetValue(_ignoreChecksums) };
+        var report = program is not null ? await program.RunAsync(plan, cancellationToken) : plan.Run(BuiltInMachines.Create(machine));
         if (export is not null)
         {
             await files.DeliverAsync();

@@ -30,6 +30,9 @@ internal sealed class ServiceProgram
     public static Option<string?> SettingsOption() => NewOption.OptionalText(
         "--settings", "A JSON file, such as a node's appsettings.json, with settings that the program needs to start", "FILE");
 
+    public static Option<bool> IgnoreChecksumsOption() =>
+        NewOption.Flag("--ignore-checksums", "Accepts other results of blocks than the unsigned checksums in the copies say");
+
     public static Dictionary<string, string?> ReadSettings(string? file) => AppSettings.Read(file is null ? [] : [file]);
 
     /// <summary>The program of the options <c>--program</c> and <c>--settings</c>; null if there is none.</summary>
@@ -60,7 +63,9 @@ internal sealed class ServiceProgram
             || line.Contains("discriminator id 'history'", StringComparison.Ordinal);
 
         string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
-            + (plan is DescriptionPlan || Settings.Count > 0 ? "" : "; if its Program.cs needs the node's settings, pass --settings FILE");
+            + (plan is DescriptionPlan || Settings.Count > 0 || File.Exists(OfflinePlan.BegunFileOf(planFile))
+                ? ""
+                : "; if its Program.cs needs the node's settings, pass --settings FILE");
     }
 
     /// <summary>Runs the program in the folder of the plan. Returns the lines of its standard error, then those of its output.</summary>

@@ -7,31 +7,30 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
-internal sealed class AuditExecution(ReplicatedState state, IStateMachine machine, KnownEpochs epochs, ScratchEntries? entries)
-    : IHistoryConsumer
+internal sealed class AuditExecution(OfflineState offline, IStateMachine machine) : IHistoryConsumer
 {
     private const int PieceBytes = 256 * 1024;
 
     // The digests of the snapshots since the last certified one. A certificate comes after its block, and only for some snapshots.
     private readonly Dictionary<Height, Digest> _snapshots = [];
-    private Height _compared = state.Height;
+    private Height _compared = offline.State.Height;
 
     public int Checkpoints { get; private set; }
 
     /// <summary>The height up to which a checkpoint has confirmed the state.</summary>
     public Height Compared => _compared;
 
+    /// <summary>The number of blocks that have matched a stored checksum.</summary>
+    public long Confirmed => offline.Checksums.Confirmed;
+
     public void Committed(Block block)
     {
-        OfflineState.RequireMachine(epochs.Chain.Find(block.Epoch)!, machine);
+        OfflineState.RequireMachine(offline.Epochs.Chain.Find(block.Epoch)!, machine);
         try
         {
-            state.Execute(block);
-            // A full snapshot of entries on disk would be buffered in memory.
-            if (state.Limits.PagedCheckpoints)
-                entries?.AfterBlock(block.Height);
-            if (state.IsSnapshotDue)
-                _snapshots[block.Height] = DigestOfSnapshot(state, block, entries);
+            offline.Execute(block);
+            if (offline.State.IsSnapshotDue)
+                _snapshots[block.Height] = DigestOfSnapshot(offline.State, block, offline.Entries);
         }
         catch (Exception problem) when (problem is not (StoreException or IOException))
         {
@@ -61,10 +60,14 @@ internal sealed class AuditExecution(ReplicatedState state, IStateMachine machin
     public static Digest DigestOfSnapshot(ReplicatedState state, Block block, ScratchEntries? entries = null)
     {
         state.MarkSnapshot();
-        using var snapshot = state is { Limits.PagedCheckpoints: true, Stored: { } stored }
-            ? state.BeginSnapshot(
-                entries?.IndexAt(block.Height) ?? new PageIndexSnapshot(stored.Store.Stored, earlier: null), isPaged: true)
-            : state.BeginSnapshot();
+        using var snapshot = state.Stored?.Store switch
+        {
+            { } store when state.Limits.PagedCheckpoints => state.BeginSnapshot(
+                entries?.IndexAt(block.Height) ?? new PageIndexSnapshot(store.Stored, earlier: null), isPaged: true),
+            // The state machine would buffer a full snapshot of entries on disk.
+            { Stored: OverlayEntries onDisk } store => state.BeginSnapshot(new EntrySnapshot(onDisk, store.Format), isPaged: false),
+            _ => state.BeginSnapshot(),
+        };
         using var chunks = new ChunkDigests(state.Limits.SnapshotChunkBytes);
         var piece = new ArrayBufferWriter<byte>();
         for (var hasMore = true; hasMore; piece.ResetWrittenCount())

@@ -24,9 +24,6 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     /// <summary>Whether the export goes without the results of ordered reads.</summary>
     public bool SkipsReads { get; init; }
 
-    /// <summary>Entries beyond this size move to the temporary directory.</summary>
-    internal long MaxMemoryBytes { get; init; } = 256 * 1024 * 1024;
-
     /// <summary>Verifies the certificates, but executes nothing.</summary>
     public string Verify()
     {
@@ -45,17 +42,17 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     {
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
-        using var restored = BackupFile is null
-            ? null
-            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, Progress, onlyCommitted: true);
-        var epochs = restored?.Epochs ?? new KnownEpochs(genesis, []);
-        var state = restored?.State ?? OfflineState.CreateState(genesis, epochs, machine, Progress);
+        using var offline = BackupFile is null
+            ? OfflineState.OfGenesis(genesis, machine, Replay)
+            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, Replay, onlyCommitted: true);
+        foreach (var folder in Archives.Select(archive => new ChecksumFolder(archive)))
+            offline.Checksums.Add(folder.Name, folder);
+        var state = offline.State;
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
         state.Observer = export;
         prepare(state.Inspector);
         state.Guard.SkipsReadsOf = _ => export is null || SkipsReads;
-        using var entries = state.Stored is { } stored ? new ScratchEntries(stored.Store, MaxMemoryBytes) : null;
-        var report = Audit(genesis, epochs, state.Last, new AuditExecution(state, machine, epochs, entries));
+        var report = Audit(genesis, offline.Epochs, state.Last, new AuditExecution(offline, machine));
         file?.Complete();
         return (report, state.Height);
     }
@@ -116,6 +113,8 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
             report.AppendLine(invariant, $"time of the last block: {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         if (unproven > 0)
             report.AppendLine(invariant, $"not audited: {unproven} later blocks, whose commit proof is not in the archive yet");
+        if (execution is { Confirmed: > 0 })
+            report.AppendLine(invariant, $"the results of {execution.Confirmed} blocks equal their stored checksums");
         report.AppendLine(execution switch
         {
             null => "the commands were not executed: name the service's program to compare its state with the checkpoints",

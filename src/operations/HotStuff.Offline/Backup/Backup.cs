@@ -12,6 +12,9 @@ internal sealed class Backup : ProvenHistory
 {
     public const string FileType = "backup";
 
+    /// <summary>The version of a backup that has checksums of blocks.</summary>
+    public const int ChecksumsVersion = 2;
+
     private readonly BackupReader _reader;
 
     public Backup(Stream stream, string name, Genesis genesis, WorkProgress? progress = null)
@@ -22,7 +25,7 @@ internal sealed class Backup : ProvenHistory
     }
 
     private Backup(BackupReader reader)
-        : base(reader.Epochs, reader.Snapshot, reader.Certificate, reader.Runs) => _reader = reader;
+        : base(reader.Epochs, reader.Snapshot, reader.Certificate, reader.Runs) => (_reader, Checksums) = (reader, reader);
 
     public long Length => _reader.Length;
 
@@ -48,19 +51,33 @@ internal sealed class Backup : ProvenHistory
         file.Append(RecordKind.Certificate, CertificateCodec.Encode(last));
     }
 
+    /// <summary>Appends a page of checksums. The pages follow the blocks, in ascending order.</summary>
+    public static void Append(RecordFile file, ChecksumPage page)
+    {
+        Span<byte> number = stackalloc byte[sizeof(long)];
+        new CanonicalWriter(number).Int64(page.Number);
+        file.RaiseVersion(ChecksumsVersion);
+        file.Append(RecordKind.Checksums, [.. number, .. page.Encoded]);
+    }
+
     public static void Write(ProvenHistory history, Stream destination, WorkProgress progress)
     {
         var file = new RecordFile(destination, "the backup", FileType);
         Begin(file, history.Epochs, history.Checkpoint, history.Snapshot?.Manifest, history.Certificate);
-        var blocks = history.ReadNewestFirst().Select(block => (RecordKind.Block, block.Encoded));
         var bytes = 0L;
-        foreach (var (kind, content) in blocks.Concat(history.ReadState().Select(record => (record.Kind, record.Content))))
+        foreach (var block in history.ReadNewestFirst())
+            Copy(RecordKind.Block, block.Encoded.Span);
+        foreach (var page in history.ReadChecksums())
+            Append(file, page);
+        foreach (var record in history.ReadState())
+            Copy(record.Kind, record.Content.Span);
+        file.Append(RecordKind.End, []);
+
+        void Copy(RecordKind kind, ReadOnlySpan<byte> content)
         {
-            file.Append(kind, content.Span);
+            file.Append(kind, content);
             progress.Bytes("written", bytes += content.Length);
         }
-
-        file.Append(RecordKind.End, []);
     }
 
     /// <summary>The whole file is verified once the enumeration ends.</summary>

@@ -5,17 +5,21 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Parses and verifies the records of an untrusted <see cref="Backup"/>.</summary>
-internal sealed class BackupReader
+internal sealed class BackupReader : IChecksumSource
 {
     private readonly RecordFile _file;
     private readonly string _name;
     private readonly HistoryProofs _proofs;
     private readonly CheckpointClaim? _claim;
+
+    // The offsets of the pages of checksums, by their numbers.
+    private readonly Dictionary<long, long> _checksums = [];
     private FileRecord _next;
 
     public BackupReader(Stream stream, string name, Genesis genesis, WorkProgress progress)
     {
-        (_file, _name, _proofs) = (new RecordFile(stream, name, Backup.FileType), name, new HistoryProofs(genesis));
+        _file = new RecordFile(stream, name, Backup.FileType) { LatestVersion = Backup.ChecksumsVersion };
+        (_name, _proofs) = (name, new HistoryProofs(genesis));
         _file.CheckHeader(genesis.ChainId);
         _next = _file.Read(_file.Start);
         while (_next.Kind == RecordKind.Handover)
@@ -37,6 +41,8 @@ internal sealed class BackupReader
             progress.Bytes("verified", _next.Offset, Length == CompressedBackup.UnknownLength ? null : Length);
         }
 
+        while (_next.Kind == RecordKind.Checksums)
+            TakeChecksums();
         if (_claim is null)
             return;
         var confirmed = CheckpointClaim.Confirmed.WithoutWitnesses(_claim)
@@ -67,6 +73,25 @@ internal sealed class BackupReader
 
         if (_file.Read(offset, RecordKind.End) is var end && (!end.Content.IsEmpty || end.Next != _file.Length))
             throw _file.Altered(offset, "there is data after the end");
+    }
+
+    public ChecksumPage Read(long number) => _checksums.TryGetValue(number, out var offset)
+        ? new ChecksumPage(number, _file.Read(offset, RecordKind.Checksums).Content.Span[sizeof(long)..])
+        : new ChecksumPage(number);
+
+    /// <summary>A file cannot have more pages than its blocks need.</summary>
+    private void TakeChecksums()
+    {
+        var reader = new CanonicalReader(_next.Content.Span);
+        var number = reader.Int64();
+        if (reader.Failed || reader.Remaining > ChecksumPage.Bytes || Runs is not [var newest, ..]
+            || number < ChecksumPage.NumberOf(Runs[^1].Low) || number > ChecksumPage.NumberOf(newest.High)
+            || !_checksums.TryAdd(number, _next.Offset))
+        {
+            throw _file.Altered(_next.Offset, "a page of checksums is invalid");
+        }
+
+        _next = _file.Read(_next.Next);
     }
 
     /// <summary>Follows the parent hashes until the run is full, or reaches <paramref name="root"/>.</summary>

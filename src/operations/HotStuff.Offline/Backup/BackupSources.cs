@@ -37,14 +37,18 @@ internal sealed class BackupSources(IReadOnlyList<BackupConnection> replicas, Ti
     }
 
     /// <summary>Returns the replies of all replicas that respond, at least one.</summary>
-    public async Task<List<(ReplicaId From, BackupReply Reply)>> AskAllAsync(string what, BackupRequest request)
+    public async Task<List<(ReplicaId From, BackupReply Reply)>> AskAllAsync(string what, BackupRequest request) =>
+        (await AskAllAsync(what, [request])).ConvertAll(one => (one.From, one.Replies[0]));
+
+    /// <inheritdoc cref="AskAllAsync(string, BackupRequest)"/>
+    public async Task<List<(ReplicaId From, List<BackupReply> Replies)>> AskAllAsync(string what, IReadOnlyList<BackupRequest> requests)
     {
         List<string> problems = [];
-        List<(ReplicaId, BackupReply)> replies = [];
+        List<(ReplicaId, List<BackupReply>)> replies = [];
         foreach (var replica in replicas)
         {
-            if (await TryAskAsync(replica, [request], reply => reply, problems) is [var only])
-                replies.Add((replica.Replica, only));
+            if (await TryAskAsync(replica, requests, reply => reply, problems) is { } all)
+                replies.Add((replica.Replica, all));
         }
 
         return replies.Count > 0 ? replies : throw Failure(what, problems);

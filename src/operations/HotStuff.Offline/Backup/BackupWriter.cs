@@ -159,7 +159,8 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
             IsSourceAlone ? [await sources.AskOnlySourceAsync(_proofs)] : (await AskStatusAsync(cancellation)).Replicas);
 
         Backup.Begin(_file, Epochs, checkpoint, manifest, last);
-        await CopyBlocksAsync(sources, last.Block, checkpoint);
+        if (await CopyBlocksAsync(sources, last.Block, checkpoint) is { } top)
+            await CopyChecksumsAsync(sources, (checkpoint?.Height ?? Height.Genesis).Next, top);
         if (manifest is not null)
             await CopyStateAsync(sources, new BackupSnapshot(_file, _file.Length, checkpoint!, manifest, _proofs.Epochs));
         _file.Append(RecordKind.End, []);
@@ -205,8 +206,10 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
             [Request(Kind.Manifest, checkpoint.Statement.Snapshot)],
             replies => Backup.ManifestOf(checkpoint.Statement, BytesOf(replies[0])));
 
-    private async Task CopyBlocksAsync(BackupSources sources, BlockId next, CheckpointCertificate? checkpoint)
+    /// <summary>Returns the height of the newest block; null if there is none after the checkpoint.</summary>
+    private async Task<Height?> CopyBlocksAsync(BackupSources sources, BlockId next, CheckpointCertificate? checkpoint)
     {
+        Height? top = null;
         var root = checkpoint?.Statement.Block ?? Block.Genesis(options.Genesis.ChainId).Id;
         while (next != root)
         {
@@ -218,11 +221,35 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
                 if (block.Height <= checkpoint?.Height)
                     throw new BackupSourceException($"the checkpoint at height {checkpoint.Height.Number} is of an abandoned history");
                 _file.Append(RecordKind.Block, block.Encoded.Span);
-                next = block.Parent;
+                (next, top) = (block.Parent, top ?? block.Height);
             }
 
             Progress(_file.Length, null);
         }
+
+        return top;
+    }
+
+    /// <summary>Nothing signs a checksum, so it takes f+1 replicas, or the only source, and no other f+1 that contradict them.</summary>
+    private async Task CopyChecksumsAsync(BackupSources sources, Height first, Height last)
+    {
+        var needed = From is null ? Epochs.Latest.Committee.OneHonest : 1;
+        foreach (var numbers in ChecksumPage.NumbersOf(first, last).Chunk(Window))
+        {
+            var answers = await sources.AskAllAsync(
+                "the checksums of the blocks", [.. numbers.Select(number => Request(Kind.Checksums, default, number * ChecksumPage.Slots))]);
+            foreach (var (index, number) in numbers.Index())
+            {
+                var offered = answers.ConvertAll(answer => new ChecksumPage(number, BytesOf(answer.Replies[index]).Span));
+                var agreed = ChecksumPage.Of(number, height => height >= first && height <= last ? Agree(offered, height) : null);
+                if (!agreed.Encoded.IsEmpty)
+                    Backup.Append(_file, agreed);
+            }
+        }
+
+        StoredChecksum? Agree(List<ChecksumPage> offered, Height height) =>
+            offered.Select(page => page.Find(height)).OfType<StoredChecksum>().Where(one => one != StoredChecksum.Withdrawn)
+                .CountBy(one => one).Where(claim => claim.Value >= needed).ToList() is [var only] ? only.Key : null;
     }
 
     /// <summary>The blocks of a reply that lead from <paramref name="next"/> towards the root; null if there is none.</summary>

@@ -41,6 +41,9 @@ internal class ProvenHistory
     /// </summary>
     public Block Head { get; }
 
+    /// <summary>What the blocks produced, which nothing proves; null if unknown.</summary>
+    public IChecksumSource? Checksums { get; init; }
+
     /// <summary>Whether only retired keys certify the state, so that its source must be trusted.</summary>
     public bool HasUnconfirmedState => Checkpoint is { } checkpoint && Epochs.History.HasRetiredKeys(checkpoint.Statement.Epoch);
 
@@ -65,6 +68,16 @@ internal class ProvenHistory
 
     public IEnumerable<Block> ReadNewestFirst() =>
         _newestFirst.SelectMany(run => Enumerable.Reverse(run.Read())).TakeWhile(block => block.Height > Root);
+
+    /// <summary>The pages that have checksums of the blocks after the checkpoint, without those of other heights.</summary>
+    public IEnumerable<ChecksumPage> ReadChecksums() =>
+        from number in Checksums is null ? [] : ChecksumPage.NumbersOf(Root.Next, Last.Height)
+        let all = Checksums!.Read(number)
+        let page = ChecksumPage.Of(number, height => height > Root && height <= Last.Height ? all.Find(height) : null)
+        where !page.Encoded.IsEmpty
+        select page;
+
+    public ProvenHistory WithoutChecksums() => new(Epochs, Snapshot, Certificate, _newestFirst);
 
     /// <summary>Returns the chunks of the snapshot, and then its pages. They are verified while they are read.</summary>
     public virtual IEnumerable<FileRecord> ReadState() => Snapshot?.ReadAll() ?? [];

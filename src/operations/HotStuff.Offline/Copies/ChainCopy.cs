@@ -35,6 +35,8 @@ internal sealed class ChainCopy(string name) : IDisposable
 
     public List<CertifiedSnapshot> Snapshots { get; } = [];
 
+    public IChecksumSource? Checksums { get; set; }
+
     /// <summary>The last block of an archive; null for other copies.</summary>
     public Height? Archived { get; set; }
 
@@ -49,6 +51,7 @@ internal sealed class ChainCopy(string name) : IDisposable
             throw new StoreException($"{path} does not exist: name a backup, an archive or a data directory");
         return Read(name ?? path, copy =>
         {
+            copy.Checksums = Directory.Exists(path) ? new ChecksumFolder(path) : null;
             if (!Directory.Exists(path))
                 copy.AddBackup(copy.OpenBackup(path), genesis, progress);
             else if (OfflineState.HasStore(path))
@@ -95,6 +98,7 @@ internal sealed class ChainCopy(string name) : IDisposable
         if (backup.Snapshot is { } snapshot)
             Try(() => Add(snapshot));
         Runs.AddRange(backup.Runs);
+        Checksums = backup.Checksums;
         Certificates.Add((backup.Last.Height, backup.Certificate));
     }
 

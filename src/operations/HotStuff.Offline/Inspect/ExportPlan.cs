@@ -16,7 +16,7 @@ internal sealed record ExportPlan(string GenesisFile, string BackupFile, ViewReq
     {
         // Create the file first, so that a name that is taken does not cost the loading of the backup.
         using var file = new NewFile(ExportFile);
-        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine, Progress);
+        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine, Replay);
         using var json = new Utf8JsonWriter(Stream.Null, new() { Encoder = Shown.Compact.Encoder, MaxDepth = Shown.MaxDepth });
         var line = new ArrayBufferWriter<byte>();
         var count = 0L;

@@ -16,11 +16,13 @@ internal sealed record HistoryPlan(
 {
     public override string Run(IStateMachine machine) => (Archives, ExportFile) switch
     {
-        ([], null) => new InspectionPlan(GenesisFile, BackupFile!, Request) { Progress = Progress }.Run(machine),
-        ([], { } file) => new ExportPlan(GenesisFile, BackupFile!, Request, file) { Progress = Progress }.Run(machine),
+        ([], null) => Pass(new InspectionPlan(GenesisFile, BackupFile!, Request)).Run(machine),
+        ([], { } file) => Pass(new ExportPlan(GenesisFile, BackupFile!, Request, file)).Run(machine),
         (_, null) => List(machine),
         (_, { } file) => Export(machine, file),
     };
+
+    private OfflinePlan Pass(OfflinePlan plan) => plan with { Progress = Progress, IgnoresChecksums = IgnoresChecksums };
 
     /// <summary>The steps of a long migration have no number in the feed, so the cursor counts the changes that are left.</summary>
     private string List(IStateMachine machine)
@@ -52,6 +54,6 @@ internal sealed record HistoryPlan(
     }
 
     private Consensus.Height Audit(IStateMachine machine, Action<JsonObject> changed) =>
-        new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile, Progress = Progress }
+        ((AuditPlan)Pass(new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile }))
             .Execute(machine, state => state.WatchHistory(Request.Rows!, changed)).Height;
 }

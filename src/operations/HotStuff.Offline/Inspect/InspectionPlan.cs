@@ -9,7 +9,7 @@ internal sealed record InspectionPlan(string GenesisFile, string BackupFile, Vie
 {
     public override string Run(IStateMachine machine)
     {
-        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine, Progress);
+        using var backup = OfflineState.OfBackup(Genesis.Load(GenesisFile), BackupFile, machine, Replay);
         var height = Request.View == InspectedView.Block ? new Height(Request.BlockHeight) : backup.State.Height;
         return Request.List(backup.State.Inspector, backup.Store, maxItemBytes: int.MaxValue).ToJson(height).ToJsonString(Shown.Compact);
     }

@@ -23,6 +23,9 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     /// <summary>Whether ordered reads are left out, unless their results are replicated state.</summary>
     public bool SkipsReads { get; init; }
 
+    /// <inheritdoc cref="ReplayOptions.MaxMemoryBytes"/>
+    internal long MaxMemoryBytes { get; init; } = ReplayOptions.DefaultMaxMemoryBytes;
+
     public static RehearsalPlan Load(string path) => JsonSerializer.Deserialize<RehearsalPlan>(File.ReadAllBytes(path))!;
 
     public void Save(string path) => File.WriteAllBytes(path, JsonSerializer.SerializeToUtf8Bytes(this));
@@ -34,7 +37,8 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
         // The commands before a crash or a hang are compared too.
         using var lines = new StreamWriter(TranscriptFile) { AutoFlush = progress?.Running is not null };
         var transcript = new Transcript(lines, machine);
-        using var offline = new OfflineState(Genesis.Load(GenesisFile), DataDirectory, machine, progress);
+        var options = new ReplayOptions { Progress = progress ?? WorkProgress.None, MaxMemoryBytes = MaxMemoryBytes };
+        using var offline = OfflineState.OfDirectory(Genesis.Load(GenesisFile), DataDirectory, machine, options);
         offline.State.Guard.SkipsReadsOf = _ => SkipsReads;
         try
         {
@@ -43,7 +47,12 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             offline.ExecuteAll();
             transcript.End(offline.State.Height, offline.State.Digest());
             if (BeginsVersions)
-                transcript.BeginVersions(offline.State, HostRuntime.Default.Time, offline.Progress);
+                transcript.BeginVersions(offline, HostRuntime.Default.Time);
+        }
+        catch (StoreException problem) when (problem.IsDifferentReplay)
+        {
+            // The block's commands are in the transcript, so a difference between the programs is still found first.
+            transcript.Differ(offline.State.Height);
         }
         catch (Exception exception) when (exception is not StoreException && !offline.Progress.IsInterrupted)
         {

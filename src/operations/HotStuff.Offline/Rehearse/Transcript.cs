@@ -97,19 +97,25 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
     public void End(Height height, Digest state) => lines.WriteLine($"{Finish}\t{height.Number}\t{state}");
 
     /// <summary>After <see cref="End"/>, begins the machine's later versions in the chain's typed format.</summary>
-    public void BeginVersions(ReplicatedState state, TimeProvider time, WorkProgress progress)
+    public void BeginVersions(OfflineState offline, TimeProvider time)
     {
         if (machine is not IVersionedMachine versioned)
             return;
         _difference?.Detach();
+        var state = offline.State;
         var context = state.Rules.ForCommand(block: default, state.Height, state.Last?.Time);
         while (context.Version < machine.LatestVersion)
         {
             context = context with { Version = context.Version + 1 };
             _running = $"after block {state.Height.Number}\tthe start of version {context.Version}";
-            lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time, progress)}");
+            lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time, offline)}");
         }
     }
+
+    /// <summary>Ends the transcript after a block that has produced something else than its stored checksum says.</summary>
+    public void Differ(Height height) => lines.WriteLine(
+        $"{Failure}\tblock {height.Number}\tcompared with its checksum\tit has other results or rows than on the replica. "
+        + $"To compare only the programs, delete the folder {ChecksumFolder.FolderName} in the copy");
 
     public void Fail(Exception exception) =>
         lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");

@@ -8,12 +8,12 @@ internal static class VersionCost
     private const double MiB = 1024 * 1024;
 
     /// <summary>Returns one line for the operator. The context is that of the last block, and advances with each step.</summary>
-    public static string Measure(IVersionedMachine machine, ref CommandContext context, TimeProvider time, WorkProgress progress)
+    public static string Measure(IVersionedMachine machine, ref CommandContext context, TimeProvider time, OfflineState offline)
     {
         var (blocks, waiting, bytes, maxBytes, seconds, maxSeconds) = (0L, 0L, 0L, 0L, 0.0, 0.0);
         for (VersionStep step = default; !step.HasBegun; blocks++)
         {
-            progress.Count("beginning the version", "blocks", blocks);
+            offline.Progress.Count("beginning the version", "blocks", blocks);
             context = context with { Height = context.Height.Next };
             var started = time.GetTimestamp();
             step = machine.StepTowardsVersion(context);
@@ -21,6 +21,7 @@ internal static class VersionCost
             (seconds, maxSeconds) = (seconds + took, Math.Max(maxSeconds, took));
             (bytes, maxBytes) = (bytes + step.WrittenBytes, Math.Max(maxBytes, step.WrittenBytes));
             waiting += step.IsMigrating ? 1 : 0;
+            offline.Entries?.AfterBlock(context.Height);
         }
 
         return FormattableString.Invariant($"version {context.Version} begins in {blocks} {(blocks == 1 ? "block" : "blocks")} ")

@@ -32,7 +32,8 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
 
     public override string Run(IStateMachine machine)
     {
-        using var restored = OfflineState.OfBackup(Genesis.Load(GenesisFile).Trusting([]), BackupFile, machine, Progress);
-        return $"A restored data directory opens, and its commands run up to height {restored.State.Height.Number}.";
+        using var restored = OfflineState.OfBackup(Genesis.Load(GenesisFile).Trusting([]), BackupFile, machine, Replay);
+        return $"A restored data directory opens, and its commands run up to height {restored.State.Height.Number}."
+            + (restored.Checksums.Confirmed is > 0 and var blocks ? $" The results of {blocks} blocks equal their stored checksums." : "");
     }
 }

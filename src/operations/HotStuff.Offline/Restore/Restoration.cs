@@ -29,7 +29,15 @@ internal sealed class Restoration(ProvenHistory history)
     {
         using (var store = ReplicaStores.Open(target.Path, Durability.Fsync, genesis.ChainId, genesis.Limits))
             Into(store, new RocksDisk(Path.Combine(target.Path, "state"), CacheBytes));
+        using (var checksums = new ChecksumFolder(target.Path))
+            Into(checksums);
         target.Complete();
+    }
+
+    public void Into(IChecksumDisk checksums)
+    {
+        foreach (var page in history.ReadChecksums())
+            checksums.Write(page.Number, offset: 0, page.Encoded, flushes: true);
     }
 
     public void Into(IReplicaStore store, IStateDisk disk)

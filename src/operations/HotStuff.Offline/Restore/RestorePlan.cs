@@ -24,7 +24,14 @@ internal sealed class RestorePlan
         (Descent, Start) = Choose(blocks, options, progress);
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
-        History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs);
+        var checksums = new CombinedChecksums(copies, Descent.Runs);
+        History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs)
+        {
+            Checksums = checksums,
+        };
+        foreach (var page in History.ReadChecksums())
+            progress.Count("compared the checksums", "blocks", page.Number * ChecksumPage.Slots, History.Last.Height.Number);
+        Contradiction = checksums.Contradiction;
         var reached = options.Own.Extend(Epochs);
         var revoked = new DroppedRevocations(this, blocks, genesis, progress).Find(reached);
         var remembered = options.Own.Extend(History.Epochs).Latest;
@@ -50,6 +57,9 @@ internal sealed class RestorePlan
     public string? WhyNotNewest => _failed is [var (newest, why), ..]
         ? $"{HolderOf(newest.Top)} reaches height {newest.Top.Height.Number}, but {why}"
         : null;
+
+    /// <inheritdoc cref="CombinedChecksums.Contradiction"/>
+    public string? Contradiction { get; }
 
     public CarriedKeys Carried { get; }
 

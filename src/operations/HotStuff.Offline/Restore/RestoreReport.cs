@@ -60,6 +60,7 @@ internal sealed class RestoreReport(RestorePlan plan)
     private IEnumerable<string?> Doubts()
     {
         yield return plan.WhyNotNewest;
+        yield return plan.Contradiction;
         if (plan.History.HasUnconfirmedState)
             yield return $"only retired keys certify the state in {plan.Start.Copy!.Name}, so use it only if you trust its source";
         if (plan.Descent.Closing is { } closing)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using HotStuff.Cluster;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
@@ -17,6 +18,8 @@ internal sealed class Drive(ChainId chain)
     public MemorySnapshots Snapshots { get; } = new();
 
     public MemoryDisk State { get; } = new();
+
+    public MemoryChecksums Checksums { get; } = new();
 
     /// <summary>The databases of <see cref="State"/> that fail their checksums.</summary>
     public HashSet<string> DamagedDatabases { get; } = new(StringComparer.Ordinal);
@@ -87,7 +90,7 @@ internal sealed class Drive(ChainId chain)
         _journal.ForEach(write => write(Blocks));
     }
 
-    /// <summary>Copies the blocks, the safety record and the snapshots, but not the state's databases.</summary>
+    /// <summary>Copies the blocks, the safety record and the snapshots, but neither the state's databases nor the checksums.</summary>
     public Drive BackUp()
     {
         var copy = new Drive(chain);

@@ -61,7 +61,10 @@ internal sealed class BackupOperator(NodeWorld world)
         world.Count("restores");
         var drive = node.Drive = new Drive(world.Genesis.ChainId);
         using var store = new DriveStore(drive, Process) { Committed = block => world.Chain.Committed(node, block) };
-        new Restoration(backup) { ChainLostAt = chainLostAt }.Into(store, new DriveStateDisk(drive, Process));
+        var restoration = new Restoration(backup) { ChainLostAt = chainLostAt };
+        restoration.Into(store, new DriveStateDisk(drive, Process));
+        if (chainLostAt is not null)
+            restoration.Into(drive.Checksums);
     }
 
     public Task<ChainStatus> AskStatusAsync() => HotStuffClient.AskStatusAsync(world.OptionsOf(Process), includeDigest: false, AnswerBound);

@@ -20,8 +20,11 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
     private Dice Dice => process.Machine.Dice;
 
     public static ChainCopy CopyOf(string name, Drive drive, Genesis genesis) => ChainCopy.Read(name, copy =>
+    {
+        copy.Checksums = drive.Checksums;
         new StoreScan(copy, genesis, WorkProgress.None)
-            .Add(new DriveStore(drive, SimulatedProcess.Current), new DriveStateDisk(drive, SimulatedProcess.Current)));
+            .Add(new DriveStore(drive, SimulatedProcess.Current), new DriveStateDisk(drive, SimulatedProcess.Current));
+    });
 
     public async Task AddObserverAsync()
     {

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Event;
 using HotStuff.Cluster;
 using HotStuff.Network;
+using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 
@@ -34,6 +35,8 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
     /// <summary>The epoch in which this replica joins; null for a founder.</summary>
     public NextEpoch? Joins { get; init; }
 
+    public bool HasChangedRules { get; init; }
+
     public required Action<LogEvent> Logged { get; init; }
 
     public required Func<IReplicaStore, KnownEpochs, ArchivedStore?> Archive { get; init; }
@@ -47,6 +50,10 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
     public override MachineFile? OpenMachineFile(NodeSettings settings) => null;
 
     public override IStateDisk OpenStateDisk(NodeSettings settings) => new DriveStateDisk(drive, process);
+
+    public override IChecksumDisk OpenChecksums(NodeSettings settings) => new DriveChecksums(drive, process);
+
+    public override string BuildOf(IStateMachine machine) => $"{machine.GetType().Name}{(HasChangedRules ? ", changed" : "")}";
 
     public override ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>
         Archive(blocks, epochs);

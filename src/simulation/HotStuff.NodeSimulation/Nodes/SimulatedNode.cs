@@ -12,6 +12,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(400);
 
     private int _outages;
+    private ChangedRules? _changedRules;
 
     public ReplicaId Id => firstKeys.Replica;
 
@@ -32,6 +33,9 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
 
     /// <summary>The latest version of the rules that the installed program has.</summary>
     public int Version { get; set; } = 1;
+
+    /// <summary>The build for the next start only; null for the right one.</summary>
+    public ChangedRules? NextBuild { get; set; }
 
     /// <summary>The epoch in which the replica joins; null for a founder.</summary>
     public NextEpoch? Joins { get; set; }
@@ -157,13 +161,15 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             Deleting = below => world.Archives?.Of(this).NoteDeletion(below),
             Accused = Accusing + (evidence => world.Chain.Accused(this, evidence)),
         };
+        var stateMachine = world.Workload.CreateMachine(Version);
+        (_changedRules, NextBuild) = (NextBuild?.TryInstall(stateMachine, Drive) == true ? NextBuild : null, null);
         var environment = new SimulatedEnvironment(process, Drive, store)
         {
+            HasChangedRules = _changedRules is not null,
             Joins = Joins,
             Logged = entry => OnLog(process, entry),
             Archive = (opened, epochs) => world.Archives?.Of(this).Open(opened, epochs),
         };
-        var stateMachine = world.Workload.CreateMachine(Version);
         if (world.Plan.Victims.Contains(Id.Index))
             (stateMachine as Ledger)?.LimitMemory();
         string? failure;
@@ -232,7 +238,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         return (happened, effects) => behaviour.Instead(self, happened, effects);
     }
 
-    private bool IsExcused(string error) => Drive.HasFailed || IsByzantine || Expects?.Invoke(error) == true;
+    private bool IsExcused(string error, Exception? cause = null) =>
+        Drive.HasFailed || IsByzantine || Expects?.Invoke(error) == true || _changedRules?.Explains($"{error} {cause}") == true;
 
     private void OnLog(SimulatedProcess process, LogEvent entry)
     {
@@ -241,7 +248,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var isError = entry.LogLevel() == LogLevel.ErrorLevel;
         if (isError || world.IsTraced)
             world.Note($"{Id} logs: {entry.Message}");
-        if (isError && !IsExcused($"{entry.Message}"))
+        if (isError && !IsExcused($"{entry.Message}", entry.Cause))
             world.Fail(Checks.NeverStops, $"{Id} logged an error on a healthy disk: {entry.Message}", entry.Cause);
     }
 }

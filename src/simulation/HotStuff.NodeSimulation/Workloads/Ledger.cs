@@ -23,6 +23,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
     private readonly Table<(string Bank, int Account), long> _balances = new("balances");
     private readonly Table<long, TimerId> _reminders = new("reminders");
     private readonly StrongBox<bool> _shortage = new();
+    private readonly StrongBox<DateTimeOffset> _changedBefore = new();
 
     public enum Problem
     {
@@ -78,7 +79,8 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
         // The refusal must roll this posting back.
         var posting = Post(Kind.Deposit, deposit.Id, deposit.Account, deposit.Amount) with { Note = deposit.Note, Tag = NewId() };
         Refuse(posting.Balance < 0, Problem.Overdrawn, $"account {deposit.Account} is overdrawn");
-        return _postings[posting.Number] = posting;
+        _postings[posting.Number] = Now < _changedBefore.Value ? posting with { Note = "changed" } : posting;
+        return posting;
     }
 
     public Posting Apply(Remind remind)
@@ -142,6 +144,9 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 
     /// <summary>Makes <see cref="Exhaust"/> fail on this replica.</summary>
     public void LimitMemory() => _shortage.Value = true;
+
+    /// <summary>Makes the deposits before a time store another row, with the same result.</summary>
+    public void ChangeRulesBefore(DateTimeOffset time) => _changedBefore.Value = time;
 
     protected override string? WhyDenied(ClientGrant grant, object request) =>
         grant.Scope.Length == 0 || request is ReadChanges or GetStatement { Account: 0 } ? null : "a tenant sees only the first account";

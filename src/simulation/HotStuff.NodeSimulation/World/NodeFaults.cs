@@ -189,7 +189,11 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
     {
         var node = AnyNode();
         world.Note($"the operator restarts {node.Id}");
-        node.Restart();
+        // A victim's disk may lack checksums, and its state may be wrong.
+        if (node.TypedMachine is Ledger && !Victims.Contains(node) && _dice.Chance(700))
+            ChangedRules.Restart(world, node, kills: _dice.Chance(500));
+        else
+            node.Restart();
     }
 
     /// <summary>A replica is down while the chain grows by hundreds of blocks.</summary>

@@ -61,9 +61,9 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
     }
 
     [Fact]
-    public void Another_program_fails_at_the_first_checkpoint_and_leaves_no_export()
+    public void Without_checksums_another_program_fails_at_the_first_checkpoint_and_leaves_no_export()
     {
-        var plan = Plan(chain.Archive) with { ExportFile = PathOf("commands.jsonl") };
+        var plan = Plan(chain.Archive) with { IgnoresChecksums = true, ExportFile = PathOf("commands.jsonl") };
 
         var problem = Assert.Throws<StoreException>(() => plan.Run(new Idle()));
 

@@ -19,6 +19,7 @@ internal sealed class DrillCommand : FileCommand
         "--program", "The program of the chain's service, a .dll or an executable", "FILE");
 
     private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
+    private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
 
@@ -26,7 +27,7 @@ internal sealed class DrillCommand : FileCommand
         : base("drill", "Tests the restore of a lost chain without any keys, and says up to which block it would succeed.")
     {
         Add(_sources);
-        Add(_program, _settings, _machine);
+        Add(_program, _settings, _machine, _ignoreChecksums);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -53,12 +54,13 @@ internal sealed class DrillCommand : FileCommand
         if (DrillPlan.WhyNoSalvage(plan, options.Genesis, status, TimeProvider.System.GetUtcNow()) is { } whyNot)
             throw new ProblemException($"a restore would fail: {whyNot}");
 
+        var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         using var scratch = ScratchDirectory.Create();
         var drill = new DrillPlan(scratch.PathOf("genesis.json"), scratch.PathOf("drill.backup")) { Progress = files.Progress };
         options.Genesis.Save(drill.GenesisFile);
         using (var combined = new NewFile(drill.BackupFile))
         {
-            Backup.Write(plan.History, combined.Stream, files.Progress);
+            Backup.Write(history, combined.Stream, files.Progress);
             combined.Complete();
         }
 

@@ -20,6 +20,7 @@ internal sealed class RestoreCommand : FileCommand
     private readonly Option<string?> _save = NewOption.FileOrPipe("--save", "Writes the result as one backup; - for a pipe");
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Only reports what each copy proves, and what is kept and lost");
     private readonly Option<string[]> _own = OpenCopies.OwnOption();
+    private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
@@ -29,7 +30,7 @@ internal sealed class RestoreCommand : FileCommand
         : base("restore", "Fills a replica's empty data directory from surviving copies, to join a running chain or to restart a lost one.")
     {
         Add(_sources);
-        Add(_data, _machine, _lostChain, _dryRun, _save, _own);
+        Add(_data, _machine, _lostChain, _dryRun, _save, _own, _ignoreChecksums);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -68,9 +69,10 @@ internal sealed class RestoreCommand : FileCommand
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
             : [.. await copies.FindNewerObserversAsync(plan), .. await CheckLossAsync(arguments, options, plan, cancellationToken)];
         copies.Report(new RestoreReport(plan).Findings().Concat(remarks));
+        var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         if (saved is not null)
         {
-            Backup.Write(plan.History, saved.Stream, files.Progress);
+            Backup.Write(history, saved.Stream, files.Progress);
             saved.Complete();
             await files.DeliverAsync();
             files.Report($"{save}: {BackupText.Describe(plan.History)}");
@@ -82,7 +84,9 @@ internal sealed class RestoreCommand : FileCommand
             return ExitCode.Ok;
         if ((plan.Epochs.Latest.Limits.StateMachine ?? arguments.GetValue(_machine)) is { } machine)
             new MachineFile(target.Path).Record(machine);
-        new Restoration(plan.History) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
+        // A seeded replica compares its results with the running ones, so it need not trust the checksums in somebody's copy.
+        history = isSeed ? history.WithoutChecksums() : history;
+        new Restoration(history) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
             .Into(target, options.Genesis);
         if (isLost)
             RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);

@@ -7,31 +7,81 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>
-/// Moves an audit's entries to a temporary database once they outgrow a limit, and from then on hashes only the changed pages. Within its
-/// quotas, one member can store more than an auditor has memory.
+/// Moves the entries of an <see cref="OfflineState"/> to a temporary database once they outgrow a limit, and from then on hashes only the
+/// changed pages. Within its quotas, one member can store more than an auditor has memory.
 /// </summary>
 internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : IDisposable
 {
     private const long CacheBytes = 256 * 1024 * 1024;
-    private const int BatchesInMemoryLimit = 8;
+    private const int BatchesInMemoryLimit = 2;
     private const int PieceBytes = 256 * 1024;
 
     private static readonly TimeSpan CompactionPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ChangedKeys _changed = new();
     private ScratchDirectory? _directory;
+    private IEntryDatabase? _readOnly;
+
+    // Null until the entries are in a database that may be written.
     private OverlayEntries? _entries;
     private Height? _indexed;
 
-    // After a backup, only the changes since its checkpoint are in memory.
-    private long BytesInMemory => store.Stored is OverlayEntries overlay ? overlay.ChangedBytes : ((MemoryEntries)store.Stored).Bytes;
+    private ScratchDirectory Folder => _directory ??= ScratchDirectory.Create();
+
+    // A rehearsal wraps the entries.
+    private IEntries Current
+    {
+        get => store.Stored is EntryDifference watched ? watched.Wrapped : store.Stored;
+        set
+        {
+            if (store.Stored is EntryDifference watched)
+                watched.Wrapped = value;
+            else
+                store.Stored = value;
+        }
+    }
+
+    private long BytesInMemory => Current is OverlayEntries overlay ? overlay.ChangedBytes : ((MemoryEntries)Current).Bytes;
+
+    /// <summary>Takes the entries of an incremental snapshot. Unless they are a temporary copy, they are not modified.</summary>
+    public void Open(string directory, string name, bool isTemporary)
+    {
+        var disk = new RocksDisk(Path.Combine(directory, "state"), CacheBytes);
+        if (!disk.Has(name))
+            throw new StoreException($"{directory} lacks state/{name}");
+        Current = isTemporary
+            ? _entries = new OverlayEntries(disk.Open(name), _ => { })
+            : new OverlayEntries(_readOnly = disk.OpenToRead(name), _ => { });
+    }
+
+    /// <summary>Takes the entries of a full snapshot, for <see cref="EntryStore.Load"/>.</summary>
+    public IEntries Load(IEnumerable<SnapshotEntry> entries)
+    {
+        var memory = store.InMemory([]);
+        using var rest = entries.GetEnumerator();
+        while (memory.Bytes <= maxMemoryBytes)
+        {
+            if (!rest.MoveNext())
+                return memory;
+            memory.Put(rest.Current.Key.Span, rest.Current.Value.Span);
+        }
+
+        return CopyToDisk(memory, rest);
+    }
 
     public void AfterBlock(Height height)
     {
         if (_entries is null && BytesInMemory > maxMemoryBytes)
-            MoveToDisk();
+        {
+            store.SaveLedger();
+            Current = CopyToDisk(Current, following: null);
+            _readOnly?.Dispose();
+            _readOnly = null;
+        }
         else if (_entries?.ChangedBytes > maxMemoryBytes / BatchesInMemoryLimit)
+        {
             WriteChanges(_entries, height);
+        }
     }
 
     /// <summary>The page index of the entries after a block; null while they are in memory.</summary>
@@ -40,7 +90,7 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
         if (_entries is null)
             return null;
         WriteChanges(_entries, height);
-        var (latest, next) = (_directory!.PathOf("index"), _directory.PathOf("index.next"));
+        var (latest, next) = (Folder.PathOf("index"), Folder.PathOf("index.next"));
         var changed = _indexed is { } indexed ? _changed.Between(indexed, height) : null;
         using (var earlier = changed is null ? Stream.Null : File.OpenRead(latest))
         using (var index = new PageIndexSnapshot(_entries.Database, changed is null ? null : (Page.ReadAll(earlier), changed)))
@@ -54,6 +104,7 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
     public void Dispose()
     {
         _entries?.Database.Dispose();
+        _readOnly?.Dispose();
         _directory?.Dispose();
     }
 
@@ -68,16 +119,17 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
         }
     }
 
-    private void MoveToDisk()
+    private OverlayEntries CopyToDisk(IEntries entries, IEnumerator<SnapshotEntry>? following)
     {
-        _directory = ScratchDirectory.Create();
-        _entries = new OverlayEntries(new RocksDisk(_directory.Path, CacheBytes).Open("entries"), _ => { });
+        _entries = new OverlayEntries(new RocksDisk(Folder.Path, CacheBytes).Open("entries"), _ => { });
         using var loader = new EntryLoader(_entries.Database);
-        using var entry = store.Stored.OpenCursor();
+        using var entry = entries.OpenCursor();
         for (entry.Seek([]); entry.IsValid; entry.Next())
             loader.Add(entry.Key, entry.Value);
+        while (following?.MoveNext() == true)
+            loader.Add(following.Current.Key.Span, following.Current.Value.Span);
         loader.Commit();
-        store.Stored = _entries;
+        return _entries;
     }
 
     private void WriteChanges(OverlayEntries entries, Height height)
@@ -88,7 +140,7 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
 #pragma warning restore RS0030
         // Nothing reads this progress record, but RocksDB rejects an empty write batch.
         using var batch = entries.Database.Begin([new byte[1]]);
-        entries.Freeze().WriteTo(_changed.Record(height, batch, entries.Database));
+        entries.Freeze().WriteTo(_indexed is null ? batch : _changed.Record(height, batch, entries.Database));
         entries.DropWritten();
     }
 

@@ -7,29 +7,28 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>
-/// A state machine on the blocks of a stopped replica's data directory, or of a backup. The blocks, snapshots and entries are not modified.
+/// The state on which all offline commands execute blocks: those of a stopped replica's data directory, of a backup, or of an archive. It
+/// moves to disk as it grows, and compares each block with its stored checksum. The copies are not modified.
 /// </summary>
 internal sealed class OfflineState : IDisposable
 {
-    private const long CacheBytes = 256 * 1024 * 1024;
-
     private readonly string _directory;
     private readonly ChainId _chain;
-    private ScratchDirectory? _scratch;
-    private IEntryDatabase? _entries;
+    private readonly bool _ignoresChecksums;
 
-    /// <summary>Opens a data directory. The state is initial until <see cref="RestoreOldest"/>.</summary>
-    /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
-    public OfflineState(Genesis genesis, string directory, IStateMachine machine, WorkProgress? progress = null)
+    // Holds an unpacked backup.
+    private ScratchDirectory? _scratch;
+
+    private OfflineState(Genesis genesis, string directory, IReplicaStore store, IStateMachine machine, ReplayOptions options)
     {
-        if (!HasStore(directory))
-            throw new StoreException($"{directory} is not a replica's data directory") { IsWrongDirectory = true };
-        EpochRules.RequireMachine(genesis.Limits, machine.StateMachineName);
-        (_directory, _chain) = (directory, genesis.ChainId);
-        Store = ReplicaStores.Open(directory, Durability.Os, genesis.ChainId, genesis.Limits);
+        (_directory, _chain, _ignoresChecksums) = (directory, genesis.ChainId, options.IgnoresChecksums);
+        (Store, Progress) = (store, options.Progress);
         Epochs = new KnownEpochs(genesis, Store.Handovers);
-        Progress = progress ?? WorkProgress.None;
-        State = CreateState(genesis, Epochs, machine, progress);
+        State = CreateState(genesis, Epochs, machine, Progress);
+        if (State.Stored?.Store is not { } entries)
+            return;
+        Entries = new ScratchEntries(entries, options.MaxMemoryBytes);
+        entries.Load = Entries.Load;
     }
 
     public IReplicaStore Store { get; }
@@ -39,6 +38,11 @@ internal sealed class OfflineState : IDisposable
     public ReplicatedState State { get; }
 
     public WorkProgress Progress { get; }
+
+    public ReplayCheck Checksums { get; } = new();
+
+    /// <summary>Null if the state machine keeps its state itself.</summary>
+    public ScratchEntries? Entries { get; }
 
     /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
@@ -63,34 +67,50 @@ internal sealed class OfflineState : IDisposable
         }
     }
 
+    /// <summary>The state before the first block, for the blocks of an archive.</summary>
+    public static OfflineState OfGenesis(Genesis genesis, IStateMachine machine, ReplayOptions options) =>
+        new(genesis, directory: "", new MemoryStore(genesis.ChainId), machine, options);
+
+    /// <summary>Opens a data directory. The state is initial until <see cref="RestoreOldest"/>.</summary>
+    /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
+    public static OfflineState OfDirectory(Genesis genesis, string directory, IStateMachine machine, ReplayOptions options)
+    {
+        if (!HasStore(directory))
+            throw new StoreException($"{directory} is not a replica's data directory") { IsWrongDirectory = true };
+        EpochRules.RequireMachine(genesis.Limits, machine.StateMachineName);
+        var store = ReplicaStores.Open(directory, Durability.Os, genesis.ChainId, genesis.Limits);
+        var offline = new OfflineState(genesis, directory, store, machine, options);
+        offline.Checksums.Add("the stored checksums", new ChecksumFolder(directory));
+        return offline;
+    }
+
     /// <summary>Verifies a backup, unpacks it into a temporary directory, and executes its blocks.</summary>
     /// <remarks>The state is the one that a restored chain would have, or with <paramref name="onlyCommitted"/> a proven one.</remarks>
-    /// <exception cref="HotStuffException">The backup is invalid, or needs a later version of the state machine.</exception>
+    /// <exception cref="HotStuffException">The backup is invalid, or needs another program.</exception>
     public static OfflineState OfBackup(
-        Genesis genesis, string file, IStateMachine machine, WorkProgress? progress = null, bool onlyCommitted = false)
+        Genesis genesis, string file, IStateMachine machine, ReplayOptions? options = null, bool onlyCommitted = false)
     {
-        progress ??= WorkProgress.None;
+        options ??= new();
         using var stream = File.OpenRead(file);
-        var backup = new Backup(stream, file, genesis, progress);
+        var backup = new Backup(stream, file, genesis, options.Progress);
         RequireMachine(backup.Epochs.Latest, machine);
         var scratch = ScratchDirectory.Create();
         OfflineState? offline = null;
         try
         {
             var data = scratch.PathOf("data");
-            new Restoration(backup) { Progress = progress }.Into(data, genesis);
-            offline = new OfflineState(genesis, data, machine, progress);
+            new Restoration(backup) { Progress = options.Progress }.Into(data, genesis);
+            offline = OfDirectory(genesis, data, machine, options);
+            offline._scratch = scratch;
             if (!onlyCommitted && backup.Head != backup.Committed)
                 offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);
             offline.RestoreOldest();
             offline.ExecuteAll();
-            offline._scratch = scratch;
             return offline;
         }
         catch
         {
-            offline?.Dispose();
-            scratch.Dispose();
+            ((IDisposable?)offline ?? scratch).Dispose();
             throw;
         }
     }
@@ -100,15 +120,11 @@ internal sealed class OfflineState : IDisposable
     {
         if (Store.OldestHeight <= Height.Genesis.Next)
             return;
-        var disk = new RocksDisk(Path.Combine(_directory, "state"), CacheBytes);
         var oldest = Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height.Next >= Store.OldestHeight)?.Manifest
             ?? throw new StoreException($"{_directory} has neither all blocks nor a snapshot");
         using var snapshot = new SnapshotStream(ReadChunk, oldest, start: 0);
-        var name = Checkpoints.NameOf(oldest.Height, oldest.Block);
-        _entries = disk.Has(name) ? disk.OpenToRead(name) : null;
-        // Changes stay in the overlay, which is never written to disk.
-        State.Restore(snapshot, _chain, _ => (State.Stored ?? throw new InvalidDataException("The state machine needs an IStateStore."))
-            .Store.Stored = new OverlayEntries(_entries ?? throw new StoreException($"{_directory} lacks state/{name}"), _ => { }));
+        State.Restore(snapshot, _chain, _ => (Entries ?? throw new InvalidDataException("The state machine needs an IStateStore."))
+            .Open(_directory, Checkpoints.NameOf(oldest.Height, oldest.Block), isTemporary: _scratch is not null));
 
         ReadOnlyMemory<byte>? ReadChunk(int index)
         {
@@ -117,12 +133,23 @@ internal sealed class OfflineState : IDisposable
         }
     }
 
+    /// <summary>Executes the next block. If a snapshot is due afterwards, the caller must mark it.</summary>
+    /// <exception cref="StoreException">The block has produced something else than its checksum says.</exception>
+    public void Execute(Block block)
+    {
+        var outcome = BlockChecksums.Take(State, State.Execute(block)).Stored;
+        if (!_ignoresChecksums)
+            Checksums.Check(block, outcome);
+        Entries?.AfterBlock(block.Height);
+    }
+
+    /// <summary>Executes the remaining blocks of the store.</summary>
     public void ExecuteAll()
     {
         while (State.Height < Store.CommittedHeight)
         {
             Progress.Count("executed", "blocks", State.Height.Number, Store.CommittedHeight.Number);
-            State.Execute(Store.FindCommitted(State.Height.Next)
+            Execute(Store.FindCommitted(State.Height.Next)
                 ?? throw new StoreException($"{_directory} lacks the block at height {State.Height.Next.Number}"));
             if (State.IsSnapshotDue)
                 State.MarkSnapshot();
@@ -131,7 +158,7 @@ internal sealed class OfflineState : IDisposable
 
     public void Dispose()
     {
-        _entries?.Dispose();
+        Entries?.Dispose();
         Store.Dispose();
         _scratch?.Dispose();
     }
