@@ -5,7 +5,7 @@ namespace Auctions;
 // The host sets User to the authenticated user, if there is one. It is the word of the member that sends the command.
 public sealed record OpenLot(string Item, long LeastCents, int Seconds, string? User = null) : ICommand<Lot>, IUserRequest;
 public sealed record PlaceBid(Guid Lot, string Bidder, long Cents, string? User = null) : ICommand<Lot>, IUserRequest;
-public sealed record CloseLot(Guid Lot) : ICommand<Lot>;
+[ClientsMaySend] public sealed record CloseLot(Guid Lot) : ICommand<Lot>;
 public sealed record GetLot(Guid Lot) : IQuery<Lot>;
 
 // Seller and Buyer are owners of the chain. They come from Caller, so nobody can act for another. Bidder is the buyer's customer.

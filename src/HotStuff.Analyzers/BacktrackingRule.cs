@@ -7,8 +7,11 @@ namespace HotStuff.Analyzers;
 /// <summary>Finds regular expressions whose time can grow faster than the length of their input.</summary>
 internal static class BacktrackingRule
 {
-    public static readonly DiagnosticDescriptor Backtracking =
-        Rules.Rule(19, "Backtracking", "backtracks, so a crafted text can hang every replica: pass RegexOptions.NonBacktracking");
+    public static readonly DiagnosticDescriptor Backtracking = Rules.Rule(
+        19,
+        "Backtracking",
+        "backtracks, so a crafted text can hang every replica: pass RegexOptions.NonBacktracking",
+        DiagnosticSeverity.Warning);
 
     // .NET Standard lacks this value.
     private const RegexOptions NonBacktracking = (RegexOptions)1024;

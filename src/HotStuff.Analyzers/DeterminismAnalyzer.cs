@@ -18,7 +18,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private static readonly DiagnosticDescriptor[] AllRules =
     [
         .. Rules.All, .. PlatformRules.All, StorageRule.Lossy, SettingsRule.Settings, HelperRule.Unreplicated, RangeRule.WrongRange,
-        KeyRule.Collision, RecursionRule.Recursion, BacktrackingRule.Backtracking,
+        KeyRule.Collision, RecursionRule.Recursion, BacktrackingRule.Backtracking, TimerRule.Undeclared,
     ];
 
     private static readonly DiagnosticDescriptor[] Inputs = [Rules.Clock, Rules.Random, Rules.Outside, SettingsRule.Settings];
@@ -37,7 +37,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         {
             if (start.Compilation.GetTypeByMetadataName("HotStuff.StateMachine.IStateMachine") is not { } machine)
                 return;
-            var project = new Project(machine, start.Compilation.Options);
+            var project = new Project(machine);
             start.RegisterOperationBlockAction(project.AddBody);
             start.RegisterSymbolAction(project.AddType, SymbolKind.NamedType);
             start.RegisterCompilationEndAction(project.Report);
@@ -54,7 +54,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         rule.IsEnabledByDefault,
         customTags: WellKnownDiagnosticTags.CompilationEnd);
 
-    private sealed class Project(INamedTypeSymbol machine, CompilationOptions options)
+    private sealed class Project(INamedTypeSymbol machine)
     {
         private readonly ConcurrentDictionary<ISymbol, Member> _members = new(SymbolEqualityComparer.Default);
         private readonly ConcurrentQueue<INamedTypeSymbol> _types = new();
@@ -71,13 +71,13 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 {
                     var place = operation.Syntax.GetLocation();
                     if (owner is not null && IsMachine(owner))
-                        body.ReportDiagnostic(Diagnostic.Create(rule, place, SeverityOf(rule, owner), null, null, name));
+                        body.ReportDiagnostic(Diagnostic.Create(rule, place, name));
                     else
                         member.Findings.Enqueue((rule, name, place));
                 }
 
                 if (operation is IObjectCreationOperation { Type: INamedTypeSymbol created } creation && Rules.IsTyped(created))
-                    CheckArguments(body, creation, created);
+                    CheckArguments(body, creation);
                 _helpers.Add(operation, body.OwningSymbol);
                 if (_recursion.Add(operation, body.OwningSymbol) is { } call)
                     member.Calls.Enqueue(call);
@@ -111,17 +111,14 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 return;
             foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
             {
-                if (MutableRowOf(field) is not { } name)
-                    continue;
-                var severity = SeverityOf(Rules.Mutable, type);
-                context.ReportDiagnostic(Diagnostic.Create(Rules.Mutable, field.Locations[0], severity, null, null, name));
+                if (MutableRowOf(field) is { } name)
+                    context.ReportDiagnostic(Diagnostic.Create(Rules.Mutable, field.Locations[0], name));
             }
 
             foreach (var (user, message) in Rules.IsTyped(type) ? new StorageRule(type).Findings : [])
             {
                 var place = (SymbolEqualityComparer.Default.Equals(user.ContainingType, type) ? user : type).Locations[0];
-                var severity = SeverityOf(StorageRule.Lossy, type);
-                context.ReportDiagnostic(Diagnostic.Create(StorageRule.Lossy, place, severity, null, null, message));
+                context.ReportDiagnostic(Diagnostic.Create(StorageRule.Lossy, place, message));
             }
         }
 
@@ -130,26 +127,26 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var seen = new HashSet<Member>();
             var machines = _types.Where(IsMachine).OrderByDescending(Rules.IsTyped).ToList();
             foreach (var type in machines)
-                ReportAll(type, FindInRules(type, seen));
+                ReportAll(FindInRules(type, seen));
 
             var subtypes = _types
                 .SelectMany(type => Rules.WithBases(type.BaseType).Concat(type.AllInterfaces), (type, above) => (type, above))
                 .ToLookup(pair => (ISymbol?)pair.above.OriginalDefinition, pair => pair.type, SymbolEqualityComparer.Default);
             var held = new HashSet<INamedTypeSymbol>(SymbolEqualityComparer.Default);
             foreach (var type in machines.Where(Rules.IsTyped))
-                ReportAll(type, HelperRule.HeldBy(type, subtypes).Where(held.Add).SelectMany(one => FindInHeld(one, subtypes, seen)));
+                ReportAll(HelperRule.HeldBy(type, subtypes).Where(held.Add).SelectMany(one => FindInHeld(one, subtypes, seen)));
 
-            void ReportAll(INamedTypeSymbol type, IEnumerable<Finding> findings)
+            void ReportAll(IEnumerable<Finding> findings)
             {
                 foreach (var (rule, name, place) in findings)
-                    context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, SeverityOf(rule, type), null, null, name));
+                    context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, name));
             }
         }
 
         private static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation.Parent is INameOfOperation
             ? null
             : Rules.Check(operation) ?? PlatformRules.Check(operation) ?? SettingsRule.Check(operation) ?? RangeRule.Check(operation)
-                ?? BacktrackingRule.Check(operation);
+                ?? BacktrackingRule.Check(operation) ?? TimerRule.Check(operation);
 
         private static string? MutableRowOf(IFieldSymbol field) =>
             field.Type is INamedTypeSymbol table && Rules.IsTable(table)
@@ -165,12 +162,12 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         }
 
         /// <summary>Finds a setting that the host passes to the state machine as a plain value.</summary>
-        private void CheckArguments(OperationBlockAnalysisContext body, IObjectCreationOperation creation, INamedTypeSymbol type)
+        private static void CheckArguments(OperationBlockAnalysisContext body, IObjectCreationOperation creation)
         {
             foreach (var argument in creation.Arguments)
             {
                 if (argument.Descendants().Select(SettingsRule.Check).FirstOrDefault(found => found is not null) is var (rule, name))
-                    body.ReportDiagnostic(Diagnostic.Create(rule, argument.Syntax.GetLocation(), SeverityOf(rule, type), null, null, name));
+                    body.ReportDiagnostic(Diagnostic.Create(rule, argument.Syntax.GetLocation(), name));
             }
         }
 
@@ -228,19 +225,6 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         }
 
         private bool IsMachine(INamedTypeSymbol type) => type.AllInterfaces.Contains(machine, SymbolEqualityComparer.Default);
-
-        /// <summary>
-        /// Programs of released versions must still build with warnings as errors. Version 0.1.x had no analyzer and no typed state
-        /// machines, and format 3 had only <see cref="Rules"/>. The package exempts the later rules, but a project reference does not.
-        /// </summary>
-        private DiagnosticSeverity SeverityOf(DiagnosticDescriptor rule, INamedTypeSymbol type)
-        {
-            var wouldBeError = options.GeneralDiagnosticOption == ReportDiagnostic.Error
-                && !options.SpecificDiagnosticOptions.ContainsKey(rule.Id);
-            return !Rules.IsTyped(type) || (wouldBeError && !Rules.All.Contains(rule))
-                ? DiagnosticSeverity.Info
-                : DiagnosticSeverity.Warning;
-        }
 
         /// <summary>Accessors count as their property.</summary>
         private Member Of(ISymbol symbol) =>

@@ -7,10 +7,6 @@ namespace HotStuff.Analyzers;
 /// Operations that look like pure functions, but depend on the processor, the operating system or the process
 /// (docs/reference/analyzer.md).
 /// </summary>
-/// <remarks>
-/// Released programs were written without these rules. So TreatWarningsAsErrors must not apply to them: see
-/// <see cref="DeterminismAnalyzer"/> and HotStuff.Typed.targets.
-/// </remarks>
 internal static class PlatformRules
 {
     public static readonly DiagnosticDescriptor Vectors = Rules.Rule(

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace HotStuff.Analyzers;
 
-/// <summary>Finds ranges that do not select what they seem to. Stored blocks depend on their results, so those cannot change.</summary>
+/// <summary>Finds ranges that do not select what they seem to.</summary>
 internal static class RangeRule
 {
     public static readonly DiagnosticDescriptor WrongRange = Rules.Rule(16, "Wrong range");
@@ -22,7 +22,7 @@ internal static class RangeRule
         var name when call.Parent is IExpressionStatementOperation && IsRange(call.Type) =>
             $"{name} returns a new range, and does not change this one: use its result",
         "Within" when Follows(call.Instance, "Within", []) =>
-            "A second Within starts at the key's first part again: pass all parts to one call, as in Within(a, b)",
+            "A second Within does not continue the first: pass all parts to one call, as in Within(a, b)",
         "Descending" when Follows(call.Instance, "Descending", []) => "A second Descending does not restore the ascending order: remove it",
         "Within" when key is INamedTypeSymbol { TypeKind: not TypeKind.Error } named && !Fits(call, named) =>
             $"Within needs leading parts of {key.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, with their exact types",

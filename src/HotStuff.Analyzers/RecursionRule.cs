@@ -8,7 +8,10 @@ namespace HotStuff.Analyzers;
 internal sealed class RecursionRule
 {
     public static readonly DiagnosticDescriptor Recursion = Rules.Rule(
-        18, "Recursion", "can call itself, and a stack overflow ends the process of every replica: use a loop with a limit");
+        18,
+        "Recursion",
+        "can call itself, and a stack overflow ends the process of every replica: use a loop with a limit",
+        DiagnosticSeverity.Warning);
 
     private readonly ConcurrentDictionary<ISymbol, ConcurrentQueue<Call>> _calls = new(SymbolEqualityComparer.Default);
     private readonly ConcurrentDictionary<ISymbol, ConcurrentQueue<ISymbol>> _overrides = new(SymbolEqualityComparer.Default);

@@ -217,11 +217,12 @@ internal static class Rules
     private static string? Forgotten(IOperation target) =>
         target is IMemberReferenceOperation { Member: { IsStatic: true } member } ? $"The static {member.Name}" : null;
 
-    public static DiagnosticDescriptor Rule(int number, string title, string? advice = null) => new(
+    public static DiagnosticDescriptor Rule(
+        int number, string title, string? advice = null, DiagnosticSeverity severity = DiagnosticSeverity.Error) => new(
         $"HS{number:d4}",
         $"{title} in a state machine",
         advice is null ? "{0}" : $"{{0}} {advice}",
         "Determinism",
-        DiagnosticSeverity.Warning,
+        severity,
         isEnabledByDefault: true);
 }

@@ -6,8 +6,7 @@ namespace HotStuff.Analyzers;
 /// <summary>Finds the members of one state machine's rows, requests and results that JSON cannot rebuild.</summary>
 internal sealed class StorageRule
 {
-    public static readonly DiagnosticDescriptor Lossy = new(
-        "HS0013", "Value that is not read back the same", "{0}", "Determinism", DiagnosticSeverity.Warning, isEnabledByDefault: true);
+    public static readonly DiagnosticDescriptor Lossy = Rules.Rule(13, "Value that is not read back the same");
 
     // A generic record can contain ever larger instances of itself.
     private const int MaxDepth = 16;

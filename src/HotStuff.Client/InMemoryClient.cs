@@ -25,9 +25,11 @@ public sealed class InMemoryClient : IHotStuffClient
     /// <param name="limits">The chain's limits; null for the defaults.</param>
     /// <param name="clock">Source of <see cref="CommandContext.Time"/>; null for the system clock.</param>
     /// <exception cref="ArgumentException">The limits are invalid.</exception>
+    /// <exception cref="InvalidOperationException">A typed state machine holds state or settings outside its tables.</exception>
     public InMemoryClient(IStateMachine stateMachine, ProtocolLimits? limits = null, TimeProvider? clock = null)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
+        Explanations.RequireReplicated(stateMachine);
         limits ??= new ProtocolLimits();
         // No block is encoded here, so a command needs no room for a signature.
         if ((limits with { SignedCommands = false, BatchDigests = false }).Problem() is { } problem)

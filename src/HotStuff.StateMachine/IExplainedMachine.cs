@@ -11,6 +11,9 @@ internal interface IExplainedMachine
     /// <summary>Null if the requests have no names.</summary>
     IRequestLabels? Labels => null;
 
+    /// <summary>Why the state machine must not start: it holds state or settings that replicas would not share. Null if it may.</summary>
+    string? WhyNotReplicated => null;
+
     /// <summary>Throws, once, the last exception at the start of a version. Replicas only log it, but a test must fail.</summary>
     void ThrowIfMigrationFailed(int sinceVersion = 1)
     {
@@ -25,6 +28,13 @@ internal interface IExplainedMachine
 internal static class Explanations
 {
     private const int MaxLength = 400;
+
+    /// <exception cref="InvalidOperationException">See <see cref="IExplainedMachine.WhyNotReplicated"/>.</exception>
+    public static void RequireReplicated(IStateMachine machine)
+    {
+        if (machine is IExplainedMachine { WhyNotReplicated: { } problem })
+            throw new InvalidOperationException($"{problem}.");
+    }
 
     public static string OfCommand(IStateMachine machine, ReadOnlySpan<byte> command) =>
         machine is IExplainedMachine explained ? Line(explained.Describe(command)) : Of(command);

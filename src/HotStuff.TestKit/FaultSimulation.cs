@@ -89,11 +89,9 @@ public static class FaultSimulation
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Replicas, 64);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.TypedFormat, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.TypedFormat, ProtocolLimits.LatestTypedFormat);
-        // A state machine that cannot be replicated throws here, and not inside a replica.
-        var latestVersion = machine().LatestVersion;
         var chain = options.Chain ?? ChainOptions.Default;
         chain = chain with { Limits = chain.Limits with { TypedFormat = options.TypedFormat } };
-        SimulatedChain.Check(chain, options.Replicas, options.Authorities, latestVersion);
+        SimulatedChain.Check(chain, options.Replicas, options.Authorities, machine());
         var spec = new NodeSpec
         {
             Protocol = options.Chain?.Protocol,

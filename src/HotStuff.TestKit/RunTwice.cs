@@ -36,6 +36,8 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
 
     Exception? IExplainedMachine.LastFailure => (_machine as IExplainedMachine)?.LastFailure;
 
+    string? IExplainedMachine.WhyNotReplicated => (_machine as IExplainedMachine)?.WhyNotReplicated;
+
     /// <inheritdoc/>
     public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {

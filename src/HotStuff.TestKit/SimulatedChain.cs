@@ -1,18 +1,20 @@
 using HotStuff.Crypto;
 using HotStuff.NodeSimulation;
+using HotStuff.StateMachine;
 
 namespace HotStuff.TestKit;
 
 /// <summary>Applies a test's <see cref="ChainOptions"/> to a simulation run.</summary>
 internal static class SimulatedChain
 {
-    /// <summary>Throws for an invalid chain, which would otherwise fail inside a replica.</summary>
-    public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities, int latestVersion)
+    /// <summary>Throws for an invalid chain or state machine, which would otherwise fail inside a replica.</summary>
+    public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities, IStateMachine machine)
     {
+        Explanations.RequireReplicated(machine);
         var (genesis, _) = KeyGenerator.Create("test", replicas, options with { Limits = options.Limits.WithTestOwners(authorities) });
         if (genesis.Limits.Authorities is not null && authorities.Count == 0)
             throw new ArgumentException("The test has no keys of the chain's owners. Name them in Authorities.", nameof(options));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.StateMachineVersion, latestVersion);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.StateMachineVersion, machine.LatestVersion);
     }
 
     /// <summary>The protocol is missing, because the plan depends on it. Set <see cref="NodeSpec.Protocol"/>.</summary>

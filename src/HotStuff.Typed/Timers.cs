@@ -13,3 +13,9 @@ public sealed class TimerOnlyAttribute(int since = 1) : Attribute
     /// <summary>The first version of the rules that denies clients.</summary>
     public int Since => since;
 }
+
+/// <summary>
+/// Marks a scheduled command that clients may send too, at any time. The analyzer requires this or <see cref="TimerOnlyAttribute"/>.
+/// </summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
+public sealed class ClientsMaySendAttribute : Attribute;

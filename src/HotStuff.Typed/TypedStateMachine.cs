@@ -68,6 +68,8 @@ public abstract class TypedStateMachine
 
     IRequestLabels IExplainedMachine.Labels => _labels;
 
+    string? IExplainedMachine.WhyNotReplicated => Declarations.WhyNotReplicated(this);
+
     Height IChangeFeed.LastChanged => _feed.LastChanged;
 
     int IServiceRules.StepBytes => StepBytes;

@@ -90,6 +90,8 @@ internal static class NodeStartup
         IgnoredSettings.RequireProtection(settings);
         if (!MachineNames.IsValid(stateMachine.StateMachineName))
             throw new SettingsException($"StateMachineName is '{stateMachine.StateMachineName}'; allowed: {MachineNames.Allowed}");
+        if (stateMachine is IExplainedMachine { WhyNotReplicated: { } problem })
+            throw new SettingsException(problem);
         if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
             throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
         if (settings.RehearsalFile is { } rehearsal)

@@ -75,9 +75,6 @@ internal static partial class ReplicaMessages
         + "set InvariantGlobalization to true in the project file (docs/build/services.md, \"Determinism\")")]
     public static partial void GlobalizationVaries(this ILogger log);
 
-    [LoggerMessage(40, LogLevel.Warning, "the state machine holds something that is not replicated: {Problem}")]
-    public static partial void NotReplicated(this ILogger log, string problem);
-
     [LoggerMessage(
         50,
         LogLevel.Warning,

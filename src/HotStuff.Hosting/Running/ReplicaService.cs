@@ -90,8 +90,6 @@ internal sealed class ReplicaService(
                     "a TypedStateMachine needs block time, which this chain does not have: create a new chain with hotstuff keygen");
             if (Typed is not null && !IsGlobalizationInvariant)
                 _log.GlobalizationVaries();
-            foreach (var problem in Typed is null ? [] : Declarations.WarningsAbout(Typed))
-                _log.NotReplicated(problem);
             var setup = new ReplicaSetup(settings, files, _identity, machine, log, log) { Application = application };
             _replica = await HostedReplica.StartAsync(setup, cancellationToken);
         }

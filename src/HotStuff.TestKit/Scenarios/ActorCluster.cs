@@ -76,7 +76,7 @@ public sealed class ActorCluster : IDisposable
         // An invalid state machine throws here, and not inside a replica.
         if (machine() is not { } sample || ReferenceEquals(sample, machine()))
             throw new ArgumentException("Each replica needs its own state machine: return a new one from each call.", nameof(machine));
-        SimulatedChain.Check(options.Chain, options.Replicas, options.Authorities, sample.LatestVersion);
+        SimulatedChain.Check(options.Chain, options.Replicas, options.Authorities, sample);
 
         var cluster = new ActorCluster(machine, sample is TypedStateMachine, options);
         cluster.Launch(sample.LatestVersion);

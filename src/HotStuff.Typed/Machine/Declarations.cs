@@ -28,9 +28,6 @@ internal sealed class Declarations
                 throw Mistake($"[Since] has no effect on the index {index.Name}: pass the argument since to its constructor");
         }
 
-        // With a table of its own, a released service may be in use despite this mistake, so its host only warns.
-        if (Tables.Count == 0 && new HeldObjects(machine, []).StrayTable is { } stray)
-            throw Mistake(stray);
         foreach (var method in machine.GetType().GetMethods(BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public))
             AddMethod(method);
         var types = RecordTypes.Within(RootsIn(TypedJson.Latest), TypedJson.Latest);
@@ -44,9 +41,11 @@ internal sealed class Declarations
 
     public List<(ITable Table, int Since)> Tables { get; } = [];
 
-    /// <summary>Mistakes that released programs may have. Call it after the constructor, which may create helpers.</summary>
-    public static IEnumerable<string> WarningsAbout(TypedStateMachine machine) =>
-        new HeldObjects(machine, machine.Declarations.Tables.Select(one => one.Table)).Problems;
+    /// <summary>Names any state or settings outside the tables. Call it after the constructor, which may create helpers.</summary>
+    public string? WhyNotReplicated(TypedStateMachine machine) =>
+        new HeldObjects(machine, Tables.Select(one => one.Table)).Problems.ToList() is [_, ..] problems
+            ? $"{_machine}: {string.Join("; ", problems)}"
+            : null;
 
     /// <summary>The types of requests, responses and rows in a version.</summary>
     public IEnumerable<Type> RootsIn(int version) =>
@@ -123,6 +122,8 @@ internal sealed class Declarations
 
         if (isQuery && request.IsDefined(typeof(TimerOnlyAttribute)))
             throw Mistake($"{request.Name} is a query, which no timer can run: remove [TimerOnly]");
+        if (request.IsDefined(typeof(TimerOnlyAttribute)) && request.IsDefined(typeof(ClientsMaySendAttribute)))
+            throw Mistake($"{request.Name} has both [TimerOnly] and [ClientsMaySend]: remove one");
         var returned = answer == typeof(Nothing) ? typeof(void) : answer;
         if (method.ReturnType != returned)
             throw Mistake($"{method.Name}({request.Name}) must return {RecordTypes.NameOf(returned)}, as {request.Name} declares");

@@ -19,11 +19,14 @@ internal sealed class HeldObjects
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
     private readonly Queue<(object Value, string Name, int Depth)> _open = [];
     private readonly List<string> _problems = [];
+    private readonly Dictionary<Assembly, bool> _isOfService = new() { [typeof(HeldObjects).Assembly] = false };
+    private readonly string _product;
 
     /// <param name="machine">The state machine.</param>
     /// <param name="tables">Its own tables, which helpers may share.</param>
     public HeldObjects(TypedStateMachine machine, IEnumerable<ITable> tables)
     {
+        _product = ProductOf(machine.GetType().Assembly);
         _seen.UnionWith(tables);
         _open.Enqueue((machine, Name: "", Depth: 0));
         while (_open.TryDequeue(out var next))
@@ -40,9 +43,6 @@ internal sealed class HeldObjects
     }
 
     public IEnumerable<string> Problems => _problems.Distinct().Take(MaxProblems);
-
-    /// <summary>The problem of the first table that the state machine has not declared; null if there is none.</summary>
-    public string? StrayTable { get; private set; }
 
     // The compiler names the fields of properties <Name>k__BackingField, and those of a primary constructor <name>P.
     public static string NameOf(FieldInfo field) => field.Name.TrimStart('<').Split('>')[0];
@@ -64,14 +64,29 @@ internal sealed class HeldObjects
     // Loggers have state, but no effect on the rules.
     private static bool IsLogger(Type type) => type.Name is "ILogger" or "ILogger`1" or "ILoggerFactory" or "ILoggingAdapter";
 
-    private static bool IsOfService(Type type) =>
-        type.Namespace?.Split('.')[0] is not ("System" or "Microsoft") && type.Assembly != typeof(HeldObjects).Assembly;
+    private static string ProductOf(Assembly assembly) => assembly.GetName().Name!.Split('.')[0];
 
     // The compiler has its own types for collection expressions.
     private static bool IsContainer(Type type) => type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal)
         || type.IsAssignableTo(typeof(ITuple)) || type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
 
     private static IEnumerable<Type> WithBases(Type? type) => type is null ? [] : WithBases(type.BaseType).Prepend(type);
+
+    /// <summary>
+    /// The service's assemblies use this library, or are named like the state machine's, as Shop.Domain is like Shop. The fields of other
+    /// packages are left alone, because a cache that changes is harmless there, and the service could not remove it.
+    /// </summary>
+    private bool IsOfService(Type type)
+    {
+        if (!_isOfService.TryGetValue(type.Assembly, out var isOwn))
+        {
+            var library = typeof(HeldObjects).Assembly.GetName().Name;
+            _isOfService[type.Assembly] = isOwn =
+                ProductOf(type.Assembly) == _product || Array.Exists(type.Assembly.GetReferencedAssemblies(), used => used.Name == library);
+        }
+
+        return isOwn;
+    }
 
     private void Add(object? value, string name, int depth)
     {
@@ -84,7 +99,6 @@ internal sealed class HeldObjects
         if (value is ITable table)
         {
             _problems.Add($"the table {table.Name} in {name} cannot be used: declare it in a field of the state machine, of type Table");
-            StrayTable ??= _problems[^1];
         }
         else if (value is Array array)
         {

@@ -131,25 +131,14 @@ public sealed class AnalyzerTests
     public async Task Operations_that_depend_on_the_platform_are_found(string statement, string rule) =>
         Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ void Run() {{ {statement} }} }}"));
 
-    [Theory]
-    [InlineData(null, "HS0006 Info")]
-    [InlineData(ReportDiagnostic.Default, "HS0006")]
-    [InlineData(ReportDiagnostic.Error, "HS0006 Error")]
-    public async Task Warnings_as_errors_apply_to_a_platform_rule_only_if_the_project_names_it(ReportDiagnostic? named, string finding)
-    {
-        var options = Library.WithGeneralDiagnosticOption(ReportDiagnostic.Error);
-        if (named is { } report)
-            options = options.WithSpecificDiagnosticOptions(new Dictionary<string, ReportDiagnostic> { ["HS0006"] = report });
-
-        var analysis = Analyze("class Machine : TypedStateMachine { long Run() => new long[1].Sum(); }", options);
-
-        Assert.Equal(finding, Describe(await analysis.GetAnalyzerDiagnosticsAsync()));
-    }
+    [Fact]
+    public async Task A_pragma_suppresses_an_error() => Assert.Equal(
+        "", await FindAsync("\n#pragma warning disable HS0006\nclass Machine : TypedStateMachine { long Run() => new long[1].Sum(); }"));
 
     [Theory]
     [InlineData("class Machine : TypedStateMachine { object Run() => DateTime.Now; }", "HS0001")]
     [InlineData("class Machine : TypedStateMachine { readonly Table<int, int[]> _rows = new(\"a\"); }", "HS0005")]
-    [InlineData("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }", "HS0001 Info")]
+    [InlineData("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }", "HS0001")]
     public async Task An_editor_that_analyzes_one_file_gets_the_findings_in_the_machine_itself(string machine, string finding)
     {
         var analysis = Analyze(machine, Library);
@@ -255,7 +244,7 @@ public sealed class AnalyzerTests
     [InlineData("int Run(A a) => a.Get(); class A { public virtual int Get() => 1; } class B : A { public override int Get() => base.Get(); }", "")]
     [InlineData("int Count { get => 1; set => _ = Count; } string Name => nameof(Name); int Run() => Run(1); int Run(int n) => n;", "")]
     [InlineData("object Run() => new Day(1).Next; record Day(int N) { public Day Next => new(N + 1); int Unused() => Unused(); }", "")]
-    [InlineData("public record Tick : ICommand; public void Apply(Tick tick) => Schedule(Now, new Tick());", "")]
+    [InlineData("[TimerOnly] public record Tick : ICommand; public void Apply(Tick tick) => Schedule(Now, new Tick());", "")]
     [InlineData("bool Run(string text) => Regex.IsMatch(text, \"^(a+ ?)*$\");", "HS0019")]
     [InlineData("bool Run(string text) => Regex.IsMatch(\"a\", text);", "HS0019")]
     [InlineData("static readonly Regex Spaces = new(\" +$\", RegexOptions.Compiled);", "HS0019")]
@@ -266,28 +255,40 @@ public sealed class AnalyzerTests
         Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ {members} }}"));
 
     [Fact]
-    public void The_package_exempts_all_later_rules_from_warnings_as_errors_and_the_manual_lists_them() => Assert.All(
-        new DeterminismAnalyzer().SupportedDiagnostics.Select(rule => rule.Id).Where(id => string.CompareOrdinal(id, "HS0005") > 0),
-        id =>
-        {
-            Assert.Contains($"'{id}'))\">$(_HotStuffWarnings);{id}<", Checkout.Read("src/HotStuff.Typed/buildTransitive/HotStuff.Typed.targets"), StringComparison.Ordinal);
-            Assert.Contains($"| {id} |", Checkout.Read("docs/reference/analyzer.md"), StringComparison.Ordinal);
-        });
+    public void The_manual_lists_every_rule() => Assert.All(
+        new DeterminismAnalyzer().SupportedDiagnostics,
+        rule => Assert.Contains($"| {rule.Id} |", Checkout.Read("docs/reference/analyzer.md"), StringComparison.Ordinal));
+
+    [Fact]
+    public void Only_recursion_and_backtracking_are_no_errors() => Assert.Equal(
+        ["HS0018", "HS0019"],
+        new DeterminismAnalyzer().SupportedDiagnostics.Where(rule => rule.DefaultSeverity != DiagnosticSeverity.Error).Select(rule => rule.Id).Distinct().Order(StringComparer.Ordinal));
+
+    [Theory]
+    [InlineData("Schedule(Now, new Silent());", "HS0020")]
+    [InlineData("_ = ScheduleCancelable(command: new Silent(), at: Now);", "HS0020")]
+    [InlineData("Schedule(Now, Version > 1 ? (ICommand)new Closed() : new Silent());", "HS0020")]
+    [InlineData("ICommand hidden = new Silent(); Schedule(Now, hidden);", "HS0020")]
+    [InlineData("void Later<T>(T any) where T : ICommand => Schedule(Now, any); Later(new Silent());", "HS0020")]
+    [InlineData("Schedule(Now, new Closed()); var open = new Open(); Schedule(Now, open with { });", "")]
+    [InlineData("Schedule<Nothing>(Now, Version switch { 1 => new Open(), _ => new Closed() });", "")]
+    public async Task A_scheduled_command_must_say_whether_clients_may_send_it(string statements, string rule) => Assert.Equal(rule, await FindAsync(
+        $"record Silent : ICommand; [TimerOnly] record Closed : ICommand; [ClientsMaySend] record Open : ICommand; class Machine : TypedStateMachine {{ void Run() {{ {statements} }} }}"));
 
     [Fact]
     public async Task The_manuals_rules_in_several_files_have_no_findings() =>
         Assert.Equal("", await FindAsync(Checkout.Read("tests/HotStuff.Node.Tests/Typed/Support/Depot.cs")));
 
     [Fact]
-    public async Task A_state_machine_of_bytes_gets_suggestions_only() => Assert.Equal(
-        "HS0001 Info", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));
+    public async Task A_state_machine_of_bytes_gets_errors_too() => Assert.Equal(
+        "HS0001", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));
 
     private static async Task<string> FindAsync(string machine) => Describe(await Analyze(machine, Library).GetAllDiagnosticsAsync());
 
     private static string Describe(IEnumerable<Diagnostic> found) => string.Join(", ", found
         .Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))
         .Select(one => !one.Id.StartsWith("HS", StringComparison.Ordinal) ? $"{one}"
-            : one.Severity == DiagnosticSeverity.Warning ? one.Id
+            : one.Severity == (one.Id is "HS0018" or "HS0019" ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error) ? one.Id
             : $"{one.Id} {one.Severity}"));
 
     private static CompilationWithAnalyzers Analyze(string machine, CSharpCompilationOptions options)

@@ -1,8 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using HotStuff.Crypto;
-using HotStuff.Hosting.Tests.Support;
-using Microsoft.Extensions.Logging;
+using HotStuff.Cluster;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -12,59 +11,72 @@ namespace HotStuff.Typed.Tests;
 public sealed class HelperTests
 {
     [Fact]
-    public async Task The_manuals_rules_in_several_files_work_without_a_warning()
+    public async Task The_manuals_rules_in_several_files_work()
     {
-        var depot = new SeveralFiles.Depot();
-        var client = new TypedClient(new InMemoryClient(depot));
+        var client = new TypedClient(new InMemoryClient(new SeveralFiles.Depot()));
         var source = Checkout.Read("tests/HotStuff.Node.Tests/Typed/Support/Depot.cs");
 
         await client.SendAsync(new SeveralFiles.Ship("tea"));
 
         Assert.Equal(RefusalKind.Refused, await client.SendAsync(new SeveralFiles.Ship("tea")).RefusalAsync());
-        Assert.Empty(Declarations.WarningsAbout(depot));
         Assert.Contains(source[source.IndexOf("// Depot.cs", StringComparison.Ordinal)..], Checkout.Read("docs/build/services.md"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_state_machine_whose_only_table_is_in_a_helper_cannot_be_created() => Assert.StartsWith(
+    public void A_state_machine_whose_only_table_is_in_a_helper_does_not_start() => Assert.StartsWith(
         "Composed: the table orders in Book.Orders cannot be used",
-        Assert.Throws<InvalidOperationException>(() => new Composed()).Message,
+        Assert.Throws<InvalidOperationException>(() => new InMemoryClient(new Composed())).Message,
         StringComparison.Ordinal);
 
     [Fact]
-    public void State_and_settings_in_helpers_get_a_warning()
+    public void State_and_settings_in_helpers_prevent_the_start()
     {
-        Warns("the table orders in Book.Orders cannot be used", new Book());
-        Warns("Tally.Count can change", new Box(new Tally()));
-        Warns("Tally.Count can change", ImmutableArray.Create((1, new Tally()), (2, new Tally())));
-        Warns("Tally.Count can change", ImmutableSortedDictionary<int, Tally>.Empty.Add(1, new Tally()));
-        Warns("Box.Content can change", new Box(new List<int>()));
-        Warns("Holder.Helper can change", new List<int>());
-        Warns("Tax takes IOptions<Tally>, which can differ between members", new Tax(Options.Create(new Tally())));
+        Fails("the table orders in Book.Orders cannot be used", new Book());
+        Fails("Tally.Count can change", new Box(new Tally()));
+        Fails("Tally.Count can change", ImmutableArray.Create((1, new Tally()), (2, new Tally())));
+        Fails("Tally.Count can change", ImmutableSortedDictionary<int, Tally>.Empty.Add(1, new Tally()));
+        Fails("Box.Content can change", new Box(new List<int>()));
+        Fails("Holder.Helper can change", new List<int>());
+        Fails("Tax takes IOptions<Tally>, which can differ between members", new Tax(Options.Create(new Tally())));
 
-        static void Warns(string problem, object helper) =>
-            Assert.StartsWith(problem, Assert.Single(Declarations.WarningsAbout(new Holder(helper))), StringComparison.Ordinal);
+        static void Fails(string problem, object helper) => Assert.StartsWith(
+            $"Holder: {problem}", Assert.Throws<InvalidOperationException>(() => new InMemoryClient(new Holder(helper))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Immutable_helpers_loggers_and_cycles_get_no_warning()
+    public void Immutable_helpers_loggers_cycles_and_the_caches_of_other_packages_are_accepted()
     {
         IReadOnlyList<int> numbers = [1, 2];
         object helpers = (new Box("a"), numbers, numbers.ToFrozenSet(), default(ImmutableArray<Box>), NullLogger.Instance, Register.Mail, new Ring());
 
-        Assert.Empty(Declarations.WarningsAbout(new Holder(helpers)));
+        // Akka's addresses and paths compute their text and hash code on first use.
+        var holder = new Holder((helpers, Akka.Actor.ActorPath.Parse("akka://shop/user/a")));
+
+        Assert.Null(((IExplainedMachine)holder).WhyNotReplicated);
     }
 
     [Fact]
-    [Trait("Run", "long")]
-    public async Task A_replica_whose_rules_take_settings_starts_and_logs_a_warning()
+    public async Task A_replica_whose_rules_take_settings_does_not_start()
     {
-        var log = new LogLines();
+        var problem = await Assert.ThrowsAsync<SettingsException>(
+            () => TestCluster.CreateAsync<Taxed>(new() { Replicas = 1, Configure = (_, host) => host.Services.AddOptions() }));
 
-        await using var cluster = await TestCluster.CreateAsync<Taxed>(
-            new() { Chain = ChainOptions.Default, Replicas = 1, Configure = (_, host) => host.Logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning) });
+        Assert.Contains("Taxed takes IOptions<Tally>", problem.Message, StringComparison.Ordinal);
+    }
 
-        Assert.Single(log.All, line => line.Level == LogLevel.Warning && line.Text.Contains("Taxed takes IOptions<Tally>", StringComparison.Ordinal));
+    [Fact]
+    public void A_timer_cannot_both_deny_and_admit_clients() => Assert.Contains(
+        "has both [TimerOnly] and [ClientsMaySend]", Assert.Throws<InvalidOperationException>(() => new Undecided()).Message, StringComparison.Ordinal);
+
+    [TimerOnly]
+    [ClientsMaySend]
+    private sealed record Expire : ICommand;
+
+    private sealed class Undecided : TypedStateMachine
+    {
+        private readonly Table<int, int> _rows = new("rows");
+
+        public void Apply(Expire expire) => _rows.Remove(0);
     }
 
     private sealed record Box(object Content);

@@ -85,9 +85,8 @@ public sealed partial class PackageTests(PackageFolder folder)
     }
 
     [Fact]
-    public void The_only_build_file_that_a_package_imports_into_a_project_is_that_of_the_analyzer() => Assert.Equal(
-        ["buildTransitive/HotStuff.Typed.targets"],
-        folder.Packages.SelectMany(folder.FilesOf).Where(file => file.StartsWith("build", StringComparison.Ordinal)));
+    public void No_package_imports_a_build_file_into_a_project() =>
+        Assert.DoesNotContain(folder.Packages.SelectMany(folder.FilesOf), file => file.StartsWith("build", StringComparison.Ordinal));
 
     [Fact]
     public async Task The_program_of_the_readme_runs_a_replica_with_the_default_runtime_settings()
@@ -188,7 +187,7 @@ public sealed partial class PackageTests(PackageFolder folder)
             $"{folder.UserFolder}/Acme.Sales/Directory.Build.props", """<Project><ItemGroup><SourceRoot Include="$(MSBuildThisFileDirectory)" /></ItemGroup></Project>""");
         await File.AppendAllTextAsync(
             Path.Combine(folder.UserFolder, "Acme.Sales/Acme.Sales/AuctionHouse.cs"),
-            "public sealed class Careless : TypedStateMachine { public Guid Id() => Guid.NewGuid(); }");
+            "public sealed class Careless : TypedStateMachine { public int Depth(int n) => n == 0 ? 0 : Depth(n - 1); }");
 
         var output = await shell.RunAsync("dotnet", "test", "Acme.Sales", "-p:ContinuousIntegrationBuild=true", "--filter", "JwtApiTests|Released_versions");
 
@@ -196,9 +195,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         Assert.Contains("Idempotency-Key", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Acme.Sales/obj/Acme.Sales.json"), StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles($"{folder.UserFolder}/Acme.Sales", "genesis.json", SearchOption.AllDirectories));
         Assert.Contains("Acme.Sales.Tests.dll", output, StringComparison.Ordinal);
-        Assert.Contains("warning HS0002", output, StringComparison.Ordinal);
-        var exempt = await shell.RunAsync("dotnet", "msbuild", "Acme.Sales/Acme.Sales", "-getProperty:MSBuildWarningsNotAsErrors");
-        Assert.Contains("HS0006;HS0007;HS0008;HS0009;HS0010;HS0011;HS0012;HS0013", exempt, StringComparison.Ordinal);
+        Assert.Contains("warning HS0018", output, StringComparison.Ordinal);
         Assert.Contains($"--version {folder.Version} ", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Dockerfile"), StringComparison.Ordinal);
         AssertIsTuned($"{folder.UserFolder}/Acme.Sales/Acme.Sales", "Acme.Sales");
     }
