@@ -80,7 +80,7 @@ found_chain() {
     esac
     as "$member" member create "$member" --host "$member.test" --authority
   done
-  as alpha member assemble "$work"/*/*.member.json --chain notary --machine typed
+  as alpha member assemble "$work"/*/*.member.json --chain notary --machine notary --state-machine-version 1
   for replica in "${!members[@]}"; do
     member=${members[replica]}
     [ "$member" = alpha ] || cp "$work/alpha/genesis.json" "$work/$member"

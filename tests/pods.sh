@@ -104,8 +104,8 @@ check_hang() {
 case $setup in
   hang) check_hang; exit ;;
   signers) pods=(h-{0..3}) holder=signer options=(--signers --machine kv) ;;
-  program) pods=(h-0) holder=node options=(--program /app/Auctions) ;;
-  both) pods=(h-0) holder=signer options=(--signers --program /app/Auctions) ;;
+  program) pods=(h-0) holder=node options=(--program /app/Auctions --machine auction-house --state-machine-version 1) ;;
+  both) pods=(h-0) holder=signer options=(--signers --program /app/Auctions --machine auction-house --state-machine-version 1) ;;
   *) fail 'usage: tests/pods.sh [signers] [program] [both] [hang]' ;;
 esac
 options+=(--kubernetes --archive /srv/archive --backups /srv/backups)

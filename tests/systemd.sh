@@ -62,8 +62,6 @@ follow() {
   commands=$(awk -v text="$2" '/^ *```/ { if (code && index(block, text)) { print block; exit } code = /sh$/; block = ""; next }
     { block = block $0 "\n" }' "$repository/docs/$1")
   [ -n "$commands" ] || fail "docs/$1 has no commands with: $2"
-  # The template's service has no name.
-  commands=${commands/--machine shop/--machine typed}
   run "${commands/FINGERPRINT/${fingerprint:-}}" "${3:-}"
 }
 

@@ -9,8 +9,8 @@ var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=
 if (builder.Environment.IsDevelopment())
     builder.UseDevelopmentChain(new AuctionHouse());
 
-// A command has at most 64 KiB, so a much larger body is not worth parsing.
-builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 512 * 1024);
+// A command has at most 256 KiB, so a much larger body is not worth parsing.
+builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 1024 * 1024);
 builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson(rejectNullElements: true).AddEndUsers();
 builder.Services.AddProblemDetails().AddOpenApi();
 builder.Services.AddHealthChecks().AddHotStuffReplica();

@@ -22,7 +22,8 @@ try
 {
     // Snapshots are taken often, so that the replica that loses its disk fetches one.
     var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 50 } };
-    var (genesis, keys) = KeyGenerator.Create("bank", Replicas, chain, ports.Local);
+    var rules = new Ledger();
+    var (genesis, keys) = KeyGenerator.Create("bank", Replicas, chain.For(rules.StateMachineName, rules.LatestVersion), ports.Local);
     genesis.Save(Path.Combine(directory, "genesis.json"));
     for (var i = 0; i < Replicas; i++)
     {

@@ -30,7 +30,7 @@ public sealed class InMemoryClient : IHotStuffClient
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         Explanations.RequireReplicated(stateMachine);
-        limits ??= new ProtocolLimits();
+        limits ??= new ProtocolLimits { MaxCommandBytes = Crypto.ChainOptions.Default.Limits.MaxCommandBytes };
         // No block is encoded here, so a command needs no room for a signature.
         if ((limits with { SignedCommands = false, BatchDigests = false }).Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));

@@ -18,7 +18,7 @@ public static class DevelopmentChain
     /// <c>developer</c>. The method does nothing if the section <c>HotStuff</c> names a genesis file or a settings file.
     /// </summary>
     /// <param name="builder">The host's builder.</param>
-    /// <param name="stateMachine">Any instance of the state machine. A new chain begins at its latest version.</param>
+    /// <param name="stateMachine">Any instance of the state machine. A new chain gets its name and its latest version.</param>
     /// <exception cref="HotStuffException">A file cannot be read or written.</exception>
     public static void UseDevelopmentChain(this IHostApplicationBuilder builder, IStateMachine stateMachine)
     {
@@ -31,7 +31,7 @@ public static class DevelopmentChain
 
         var files = new Files(builder.Environment.ContentRootPath);
         if (!File.Exists(files.Genesis))
-            Create(files, stateMachine.LatestVersion);
+            Create(files, stateMachine);
         builder.Services.PostConfigure<HotStuffClientOptions>(client =>
         {
             // The grant stays behind when the user replaces the chain with another.
@@ -43,12 +43,12 @@ public static class DevelopmentChain
         });
     }
 
-    private static void Create(Files files, int version)
+    private static void Create(Files files, IStateMachine machine)
     {
         // One key is both the authority's and the client's.
         using var key = File.Exists(files.Key) ? ClientKey.Load(files.Key) : ClientKey.Create(files.Key);
         var limits = ChainOptions.Default.Limits.WithOwners([new ListedOwner($"{key}", Owner, [$"{key}"], [new ReplicaId(0)])]);
-        var chain = new ChainOptions { Limits = limits, StateMachineVersion = version };
+        var chain = new ChainOptions { Limits = limits }.For(machine.StateMachineName, machine.LatestVersion);
         var (genesis, keys) = KeyGenerator.Create("development", replicas: 1, chain);
         ReplicaKeyFile.Save(files.ReplicaKey, keys[0]);
         GrantFile.Save(files.Grant, ClientGrant.Create(

@@ -18,11 +18,11 @@ public interface IStateMachine
     int LatestVersion => 1;
 
     /// <summary>
-    /// The name by which chains and data directories reject other programs: 1 to 32 lower-case letters, digits, dots and hyphens. Once you
-    /// have chosen one, it must never change. The default names only the kind of state machine.
+    /// The name by which chains and data directories reject other programs: 1 to 32 lower-case letters, digits, dots and hyphens.
+    /// By default it comes from the class, as in <c>auction-house</c>. A chain keeps it, so a renamed class must return its first name.
     /// </summary>
     /// <remarks>A state machine that wraps another returns the other's name.</remarks>
-    string StateMachineName => MachineNames.Other;
+    string StateMachineName => MachineNames.Of(GetType());
 
     /// <summary>Applies one command and writes its result.</summary>
     /// <remarks>

@@ -97,7 +97,9 @@ public static class FaultSimulation
             Protocol = options.Chain?.Protocol,
             Replicas = options.Replicas,
             Service = new UserService(machine, NewClients, options.TypedFormat),
-            Adjust = plan => (options.Chain is null ? plan : plan.WithChain(WithSnapshotsOf(plan, chain))).WithOwners(options.Authorities),
+            Adjust = plan => options.Chain is null
+                ? plan.WithOwners(options.Authorities)
+                : plan.WithChain(WithSnapshotsOf(plan, chain), options.Authorities),
         };
         var seeds = new NodeSeeds(spec, options.FirstSeed, (long)options.FirstSeed + options.Seeds - 1) { StopsAtViolation = true };
         seeds.Run(CancellationToken.None);

@@ -1,3 +1,4 @@
+using HotStuff.Configuration;
 using HotStuff.Crypto;
 using HotStuff.NodeSimulation;
 using HotStuff.StateMachine;
@@ -18,12 +19,16 @@ internal static class SimulatedChain
     }
 
     /// <summary>The protocol is missing, because the plan depends on it. Set <see cref="NodeSpec.Protocol"/>.</summary>
-    public static NodePlan WithChain(this NodePlan plan, ChainOptions chain) => plan with
+    public static NodePlan WithChain(this NodePlan plan, ChainOptions chain, IReadOnlyList<string> authorities)
     {
-        Leaders = chain.Leaders,
-        Signatures = chain.Signatures,
-        Limits = chain.LimitsWithOwners(),
-        FirstVersion = chain.StateMachineVersion,
-        KeepsTerms = true,
-    };
+        plan = (plan with { Limits = chain.LimitsWithOwners() }).WithOwners(authorities);
+        return plan with
+        {
+            Leaders = chain.Leaders,
+            Signatures = chain.Signatures,
+            Limits = plan.Limits.WithDefaultQuotas(),
+            FirstVersion = chain.StateMachineVersion,
+            KeepsTerms = true,
+        };
+    }
 }

@@ -21,8 +21,8 @@ public sealed record TestClusterOptions
     public int Replicas { get; init; } = 4;
 
     /// <summary>
-    /// The kind of chain. Set it to <see cref="ChainOptions.Default"/> to test the chain that <c>hotstuff keygen</c> creates. Null
-    /// selects an older kind, on which existing tests rely: <c>chained</c>, with block version 2 and full snapshots.
+    /// The chain; null for that of <c>hotstuff keygen</c>. It runs the state machine's latest version, unless you set its
+    /// <see cref="ChainOptions.StateMachineVersion"/>.
     /// </summary>
     public ChainOptions? Chain { get; init; }
 
@@ -30,7 +30,11 @@ public sealed record TestClusterOptions
     /// The chain's limits, by default those of <see cref="Chain"/>. Without that, a snapshot is taken every 100 blocks, so that a
     /// replica with an empty disk fetches one.
     /// </summary>
-    public ProtocolLimits Limits { get => _limits ?? Chain?.Limits ?? new() { SnapshotBlocks = 100 }; init => _limits = value; }
+    public ProtocolLimits Limits
+    {
+        get => _limits ?? Chain?.Limits ?? ChainOptions.Default.Limits with { SnapshotBlocks = 100 };
+        init => _limits = value;
+    }
 
     /// <summary>
     /// The chain's <see cref="ProtocolLimits.TypedFormat"/>, which overrides that of the limits. Without a <see cref="Chain"/>, the
@@ -83,12 +87,12 @@ public sealed class TestCluster : IAsyncDisposable
         (_options, _ports) = (options, TestPorts.Reserve(options.Replicas));
         (_hosts, _machines) = (new IHost?[options.Replicas], [.. Enumerable.Repeat(machine, options.Replicas)]);
         var isOpen = options is { Authorities: [], Limits.Authorities: null, Chain: null or { Owners: [] } };
-        var limits = options.Limits with { TypedFormat = options.TypedFormat };
+        var limits = options.Limits with { TypedFormat = options.TypedFormat, SignedCommands = true };
         if (!isOpen)
             limits = limits.WithTestOwners([HostAuthority, .. options.Authorities]);
-        (_genesis, var keys) = options.Chain is { } chain
-            ? KeyGenerator.Create("test", options.Replicas, chain with { Limits = limits }, _ports.AddressOf)
-            : KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
+        // The chain has no name, because a test of an upgrade needs two classes where the service has one.
+        var chain = (options.Chain ?? ChainOptions.Default) with { Limits = limits };
+        (_genesis, var keys) = KeyGenerator.Create("test", options.Replicas, chain, _ports.AddressOf);
         _genesis.Save(GenesisFile);
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);
@@ -118,7 +122,7 @@ public sealed class TestCluster : IAsyncDisposable
         _hosts.Index().Where(host => host.Item is not null)
             .Select(host => (host.Index, host.Item!.Services.GetRequiredService<ReplicaService>()));
 
-    /// <summary>Starts the replicas, and returns when they are ready.</summary>
+    /// <summary>Starts the replicas, and returns when they are ready and run the latest version of the rules.</summary>
     /// <typeparam name="TStateMachine">Any state machine. Each host creates one by dependency injection.</typeparam>
     public static async Task<TestCluster> CreateAsync<TStateMachine>(TestClusterOptions? options = null)
         where TStateMachine : class, IStateMachine
@@ -131,6 +135,9 @@ public sealed class TestCluster : IAsyncDisposable
         {
             await Task.WhenAll(Enumerable.Range(0, options.Replicas).Select(cluster.LaunchAsync));
             await cluster.WhenReadyAsync();
+            // Only a host can create the state machine, so its version was unknown when the chain was founded.
+            if (options.Chain is not { HasVersion: true } && cluster.Running.First().Service.LatestVersion is > 1 and var latest)
+                await cluster.BeginVersionAsync(latest);
             return cluster;
         }
         catch

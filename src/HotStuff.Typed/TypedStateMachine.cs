@@ -53,7 +53,7 @@ public abstract class TypedStateMachine
     public virtual int LatestVersion => 1;
 
     /// <inheritdoc/>
-    public virtual string StateMachineName => MachineNames.Typed;
+    public virtual string StateMachineName => MachineNames.Of(GetType());
 
     EntryStore IStoredMachine.Store => State.Store;
 

@@ -26,7 +26,8 @@ internal sealed class SettlementService(ComparisonOptions options, CancellationT
             _ids.Add((string)JsonNode.Parse(await File.ReadAllTextAsync(Servers.PathOf(MemberFile(name)), cancellation))!["authority"]!);
         }
 
-        await Servers.RunAsync(options.Tool, $"member assemble {string.Join(' ', Companies.Select(MemberFile))} --chain settlement");
+        var files = string.Join(' ', Companies.Select(MemberFile));
+        await Servers.RunAsync(options.Tool, $"member assemble {files} --chain settlement --machine settlement --state-machine-version 3");
         foreach (var (i, name) in Companies.Index())
             await StartAsync(i, name);
         foreach (var (i, id) in _ids.Index())

@@ -62,8 +62,9 @@ internal static class Failures
         ClientFailure.SessionExpired,
         $"f+1 replicas rejected commands {first} to {first + count - 1}, which leaves a gap in the sequence numbers: connect again");
 
-    public static HotStuffClientException TooLarge(int length, int allowed) =>
-        new(ClientFailure.CommandTooLarge, $"a command has {length} bytes; allowed: {allowed}");
+    public static HotStuffClientException TooLarge(int length, int allowed) => new(
+        ClientFailure.CommandTooLarge,
+        $"a command has {length} bytes; allowed: {allowed}, which --command-bytes of hotstuff up or hotstuff epoch draft raises");
 
     public static HotStuffClientException Forgotten() => new(
         ClientFailure.ResultForgotten, "the read was executed several times, but its result is too long for the replicas to keep");

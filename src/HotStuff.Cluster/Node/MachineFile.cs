@@ -35,7 +35,9 @@ internal sealed class MachineFile
     /// <exception cref="ConfigurationProblemException">The directory belongs to another state machine.</exception>
     public void Require(IStateMachine machine)
     {
-        var actual = machine.StateMachineName;
+        if (Name == machine.StateMachineName)
+            return;
+        var actual = LabelOf(machine);
         // An unnamed IStateMachine may be a wrapper of any other unnamed one.
         if (Name is not { } name || (!MachineNames.IsChosen(name) && (name is MachineNames.Other || actual is MachineNames.Other)))
             return;
@@ -65,7 +67,7 @@ internal sealed class MachineFile
     /// <summary>Records the state machine to which the data is known to belong.</summary>
     public void Record(IStateMachine machine)
     {
-        var (name, type) = (machine.StateMachineName, machine.GetType());
+        var (name, type) = (LabelOf(machine), machine.GetType());
         if (!MachineNames.Fits(Name, name))
             return;
         Write(MachineNames.IsBuiltIn(name)
@@ -74,6 +76,17 @@ internal sealed class MachineFile
     }
 
     public void Record(string name) => Write([name]);
+
+    /// <summary>
+    /// Only the chain binds the name of a class, so the directory has the class's kind. On a chain without a name, a class may be renamed.
+    /// </summary>
+    private static string LabelOf(IStateMachine machine) => machine switch
+    {
+        _ when machine.StateMachineName != MachineNames.Of(machine.GetType()) => machine.StateMachineName,
+        IStoredMachine { StoresResponses: true } => MachineNames.Typed,
+        StoredStateMachine => MachineNames.Stored,
+        _ => MachineNames.Other,
+    };
 
     private void Write(string[] lines)
     {

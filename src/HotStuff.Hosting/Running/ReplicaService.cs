@@ -45,6 +45,9 @@ internal sealed class ReplicaService(
     /// <summary>The state machine, if it is typed.</summary>
     public TypedStateMachine? Typed { get; private set; }
 
+    /// <summary>The latest version of the state machine's rules; 0 before startup.</summary>
+    public int LatestVersion { get; private set; }
+
     // .NET does not expose the mode, which the project or the environment can set. Only in this mode do capital letters sort first.
     private static bool IsGlobalizationInvariant => CultureInfo.InvariantCulture.CompareInfo.Compare("B", "a", CompareOptions.None) < 0;
 
@@ -83,6 +86,7 @@ internal sealed class ReplicaService(
             _identity = await ReplicaIdentity.LoadAsync(settings, _log.WaitsForSigner, cancellationToken);
             var log = new ReplicaLog(loggers, _identity.Replica.ToString(), settings.LogLevel, filters);
             var machine = stateMachine();
+            LatestVersion = machine.LatestVersion;
             if ((Typed = machine as TypedStateMachine) is { } typed)
                 (typed.Failures.Listener, typed.State.Writes.Warn) = (new TypedFailures(_log).Add, _log.StoredWithLoss);
             if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)

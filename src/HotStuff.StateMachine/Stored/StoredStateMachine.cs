@@ -35,7 +35,7 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
     public virtual int LatestVersion => 1;
 
     /// <inheritdoc/>
-    public virtual string StateMachineName => MachineNames.Stored;
+    public virtual string StateMachineName => MachineNames.Of(GetType());
 
     EntryStore IStoredMachine.Store => _store;
 

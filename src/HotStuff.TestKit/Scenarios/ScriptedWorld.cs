@@ -22,7 +22,7 @@ internal sealed class ScriptedWorld
             Replicas = options.Replicas,
             Faults = [],
             NewWorkload = world => new NoClients(world, machine),
-            Adjust = plan => Calm(plan).WithChain(options.Chain).WithOwners(options.Authorities),
+            Adjust = plan => Calm(plan).WithChain(options.Chain, options.Authorities),
         };
         World = new NodeWorld(options.Seed, spec, isTraced: false);
         World.Operator.Found();

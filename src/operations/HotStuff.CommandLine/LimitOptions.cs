@@ -9,17 +9,11 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 {
     private const int Mebibyte = 1024 * 1024;
 
-    // A day of 1,000 commands/s, with results of 300 bytes, stays below the warnings.
-    private const long ServiceResponseQuota = 64L * 1024 * Mebibyte;
-
-    // One member can sustain 10,000 commands/s of 200 bytes.
-    private const long OwnersHistoryQuota = 8L * 1024 * Mebibyte;
+    // What a block of the default size holds beside the largest command.
+    private const int BlockHeadroom = 256 * 1024;
 
     private readonly Option<int?> _blockBytes = Size(
         "--block-bytes", "The maximum payload size of a block, in bytes", 1024, 16 * Mebibyte, defaults?.MaxBlockBytes);
-
-    private readonly Option<int?> _commandBytes = Size(
-        "--command-bytes", "The maximum size of a command, in bytes", 0, 16 * Mebibyte, defaults?.MaxCommandBytes);
 
     private readonly Option<int?> _window = Count(
         "--client-window", "The maximum number of commands in flight per client", 1, 1_000_000, defaults?.ClientWindow);
@@ -36,14 +30,13 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 
     private readonly Option<long?> _storageQuota = NewOption.BytesOrNone(
         "--storage-quota",
-        "The bytes that each member may store in the state, such as 2GiB, or none",
+        "The bytes that each member may store in the state, or none; 2GiB for a new chain with several authorities",
         ProtocolLimits.MinStorageQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
     private readonly Option<long?> _responseQuota = NewOption.BytesOrNone(
         "--response-quota",
-        "The bytes of responses that a typed service keeps on disk for each member's request identifiers, or none; "
-        + "64GiB for a chain of members or of a provisioned program",
+        "The bytes of responses that a typed service keeps on disk for each member's request identifiers, or none; 64GiB for a new chain",
         ProtocolLimits.MinStorageQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
@@ -56,6 +49,9 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public Option<bool> Wide { get; } = NewOption.Flag(
         "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them")
         .In(OptionGroup.Chain);
+
+    public Option<int?> CommandBytes { get; } = Size(
+        "--command-bytes", "The maximum size of a command, in bytes; blocks grow to hold it", 0, 16 * Mebibyte, defaults?.MaxCommandBytes);
 
     public Option<int?> Batch { get; } =
         Count("--batch", "The maximum number of commands per block", 1, 1_000_000, defaults?.MaxBlockCommands);
@@ -82,7 +78,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 
     public Option<string?> Machine { get; } = NewOption.OptionalText(
         "--machine",
-        "Names the chain's state machine for good, so that no other program starts: kv, events, or your program's StateMachineName",
+        "Names the chain's state machine for good, so that no other program starts: kv, events, or a program's StateMachineName",
         "NAME").In(OptionGroup.Chain);
 
     public Option<string?> Authorities { get; } = NewOption.OptionalText(
@@ -92,7 +88,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 
     public IReadOnlyList<Option> All =>
     [
-        Batch, _blockBytes, _commandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, Wide, Authorities,
+        Batch, _blockBytes, CommandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, Wide, Authorities,
         Machine,
         _storageQuota,
         _responseQuota,
@@ -110,20 +106,35 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
             : WithGiven(arguments, arguments.GivenValue(Wide) ? Widened(current) : current);
 
     /// <summary>The limits of a new chain. A later round of a key ceremony may repeat --wide without resetting the agreed limits.</summary>
-    public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis) =>
-        WithGiven(arguments, arguments.GivenValue(Wide) && basis.MaxResultBytes is null ? Widened(basis) : basis);
+    public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis)
+    {
+        var limits = WithGiven(arguments, arguments.GivenValue(Wide) && basis.MaxResultBytes is null ? Widened(basis) : basis);
+        return arguments.IsGiven(CommandBytes) ? limits : WithCommandsThatFit(limits);
+    }
 
-    /// <summary>Adds the default response quota to a new chain that may run a typed service in production.</summary>
-    public ProtocolLimits ForService(ParseResult arguments, ProtocolLimits limits) =>
-        arguments.IsGiven(_responseQuota) || limits.TypedFormat < 3 || MachineNames.IsBuiltIn(limits.StateMachine)
-            ? limits
-            : limits with { ResponseQuota = ServiceResponseQuota };
+    /// <summary>Lowers the default size of commands if the blocks are too small for it.</summary>
+    public static ProtocolLimits WithCommandsThatFit(ProtocolLimits limits) =>
+        HoldsCommand(limits) ? limits : limits with { MaxCommandBytes = limits.MaxBlockBytes / 2 };
 
-    /// <summary>Adds the default history quota to a new chain with several authorities.</summary>
-    public ProtocolLimits ForOwners(ParseResult arguments, ProtocolLimits limits) =>
-        !arguments.IsGiven(_historyQuota) && limits is { Format.MayHaveHistoryQuota: true, Authorities.Keys.Length: > 1 }
-            ? limits with { HistoryQuota = OwnersHistoryQuota }
-            : limits;
+    /// <summary>Gives a new chain the default of each quota that no option sets. The limits must already have their authorities.</summary>
+    public ProtocolLimits WithQuotas(ParseResult arguments, ProtocolLimits limits) =>
+        WithGivenQuotas(arguments, limits.WithDefaultQuotas());
+
+    /// <summary>The options of <c>epoch draft</c> that give a chain the latest typed format and the quotas that it lacks.</summary>
+    public IEnumerable<string> ToUpdate(ProtocolLimits current)
+    {
+        var next = (current with { TypedFormat = ProtocolLimits.LatestTypedFormat }).WithDefaultQuotas();
+        (Option Option, long? Before, long? After)[] quotas =
+        [
+            (_responseQuota, current.ResponseQuota, next.ResponseQuota),
+            (_storageQuota, current.StorageQuota, next.StorageQuota),
+            (_historyQuota, current.HistoryQuota, next.HistoryQuota),
+        ];
+        return quotas.Where(quota => quota.Before != quota.After)
+            .SelectMany(quota => (string[])[quota.Option.Name, $"{quota.After >> 30}GiB"])
+            .Prepend($"{next.TypedFormat}")
+            .Prepend(TypedFormat.Name);
+    }
 
     /// <summary>
     /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
@@ -135,6 +146,9 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         SnapshotBytes = 1024 * Mebibyte,
         MaxResultBytes = 64 * Mebibyte,
     };
+
+    private static bool HoldsCommand(ProtocolLimits limits) =>
+        limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize <= limits.MaxBlockBytes;
 
     private static Option<int?> Count(string name, string description, int min, int max, int? value) =>
         WithDefault(NewOption.OptionalInteger(name, description, min, max), value);
@@ -149,21 +163,32 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         return option.In(OptionGroup.Chain);
     }
 
-    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits basis) => basis with
+    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits basis)
     {
-        MaxBlockCommands = arguments.GivenValue(Batch) ?? basis.MaxBlockCommands,
-        MaxBlockBytes = arguments.GivenValue(_blockBytes) ?? basis.MaxBlockBytes,
-        MaxCommandBytes = arguments.GivenValue(_commandBytes) ?? basis.MaxCommandBytes,
-        ClientWindow = arguments.GivenValue(_window) ?? basis.ClientWindow,
-        MaxSessions = arguments.GivenValue(_sessions) ?? basis.MaxSessions,
-        SnapshotBlocks = arguments.GivenValue(SnapshotBlocks) ?? basis.SnapshotBlocks,
-        SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
+        var limits = WithGivenQuotas(arguments, basis) with
+        {
+            MaxBlockCommands = arguments.GivenValue(Batch) ?? basis.MaxBlockCommands,
+            MaxBlockBytes = arguments.GivenValue(_blockBytes) ?? basis.MaxBlockBytes,
+            MaxCommandBytes = arguments.GivenValue(CommandBytes) ?? basis.MaxCommandBytes,
+            ClientWindow = arguments.GivenValue(_window) ?? basis.ClientWindow,
+            MaxSessions = arguments.GivenValue(_sessions) ?? basis.MaxSessions,
+            SnapshotBlocks = arguments.GivenValue(SnapshotBlocks) ?? basis.SnapshotBlocks,
+            SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
+            PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
+            StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
+            TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
+            Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,
+        };
+        return HoldsCommand(limits) || arguments.IsGiven(_blockBytes)
+            ? limits
+            : limits with { MaxBlockBytes = Math.Min(limits.MaxCommandBytes + BlockHeadroom, 16 * Mebibyte) };
+    }
+
+    // The value none is parsed as 0.
+    private ProtocolLimits WithGivenQuotas(ParseResult arguments, ProtocolLimits basis) => basis with
+    {
         StorageQuota = arguments.GivenValue(_storageQuota) switch { null => basis.StorageQuota, 0 => null, var bytes => bytes },
         ResponseQuota = arguments.GivenValue(_responseQuota) switch { null => basis.ResponseQuota, 0 => null, var bytes => bytes },
         HistoryQuota = arguments.GivenValue(_historyQuota) switch { null => basis.HistoryQuota, 0 => null, var bytes => bytes },
-        PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
-        StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
-        TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
-        Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,
     };
 }

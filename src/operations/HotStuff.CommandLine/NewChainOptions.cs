@@ -23,7 +23,11 @@ internal sealed class NewChainOptions(ChainOptions defaults)
         .In(OptionGroup.Chain);
 
     public Option<int?> Version { get; } = NewOption.OptionalInteger(
-        "--state-machine-version", "The version of the rules to begin with: your program's LatestVersion; by default 1", 1, int.MaxValue)
+        "--state-machine-version", "The version of the rules to begin with; by default the LatestVersion of --program", 1, int.MaxValue)
+        .In(OptionGroup.Chain);
+
+    public Option<string?> Program { get; } = NewOption.OptionalText(
+        "--program", "Your service's .dll or executable, from which the chain takes its state machine's name and latest version", "PATH")
         .In(OptionGroup.Chain);
 
     public Option<string[]> Owners { get; } = NewOption.RepeatableText(
@@ -33,6 +37,41 @@ internal sealed class NewChainOptions(ChainOptions defaults)
     public LimitOptions Limits { get; } = new(defaults.Limits);
 
     public ChainOptions Read(ParseResult arguments) => Read(arguments, defaults);
+
+    /// <summary>Reads the options, and asks the program for what they do not say about its state machine.</summary>
+    /// <param name="arguments">The command line.</param>
+    /// <param name="program">The path of the service's program; null if there is none.</param>
+    /// <param name="cancellation">Ends the program.</param>
+    public async Task<ChainOptions> ReadAsync(ParseResult arguments, string? program, CancellationToken cancellation)
+    {
+        var terms = Read(arguments);
+        var (name, format) = (terms.Limits.StateMachine, terms.Limits.Format);
+        var lacksVersion = !arguments.IsGiven(Version) && format.MayBeginAtLaterVersion;
+        if (program is null)
+        {
+            return name is null || MachineNames.IsBuiltIn(name) || !MachineNames.IsValid(name) || !lacksVersion
+                ? terms
+                : throw ProblemException.Usage($"{Version.Name} is missing; pass the LatestVersion of '{name}', or use {Program.Name}");
+        }
+
+        if (MachineNames.IsBuiltIn(name))
+            throw ProblemException.Usage($"{Limits.Machine.Name} cannot be combined with {Program.Name}, which has its own state machine");
+        if (!File.Exists(program))
+        {
+            return !lacksVersion && (name is not null || !format.MayNameStateMachine)
+                ? terms
+                : throw ProblemException.Usage($"there is no program '{program}' on this machine, so pass its StateMachineName as "
+                    + $"{Limits.Machine.Name}, and its LatestVersion as {Version.Name}");
+        }
+
+        var machine = await new ServiceProgram(program).DescribeAsync(PortPlan.Default, cancellation);
+        if (name is not null && !MachineNames.Fits(name, machine.Name))
+            throw ProblemException.Usage($"{Limits.Machine.Name} is '{name}', but the program's state machine is '{machine.Name}'");
+        var version = arguments.GivenValue(Version) ?? machine.LatestVersion;
+        if (version > machine.LatestVersion)
+            throw ProblemException.Usage($"{Version.Name} is {version}, but the program's latest version is {machine.LatestVersion}");
+        return format.MayNameStateMachine ? terms.For(machine.Name, version) : terms with { StateMachineVersion = version };
+    }
 
     /// <summary>Options that are not given keep their value in <paramref name="basis"/>.</summary>
     public ChainOptions Read(ParseResult arguments, ChainOptions basis) => new()

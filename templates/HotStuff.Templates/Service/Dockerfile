@@ -26,6 +26,8 @@ RUN dotnet publish Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAIN
 # The command line, for keys and status. The service's image does not contain it.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
 COPY --from=build-tool /tools /tools
+# A new chain takes its name and version from the program.
+COPY --from=build /app /app
 ENV PATH="$PATH:/tools"
 ENTRYPOINT ["hotstuff"]
 

@@ -43,7 +43,7 @@ x-replica: &replica
     HotStuffHost__ExitAfterHungRead: 20 s
 
 services:
-  # Founds the chain once, with each owner's keys in its own volume, and exits. Keep --state-machine-version at your LatestVersion.
+  # Founds the chain once, with each owner's keys in its own volume, and exits.
   keys:
     build:
       <<: *build
@@ -56,7 +56,7 @@ services:
         # Replicas are numbered in the alphabetical order of their owners.
         owner 0 alpha; owner 1 beta; owner 2 delta; owner 3 gamma
         test -f keys/genesis.json ||
-          hotstuff member assemble key-?/*.member.json --chain local --machine typed --state-machine-version 1 --out keys/genesis.json
+          hotstuff member assemble key-?/*.member.json --chain local --program /app/Auctions --out keys/genesis.json
         secret() { test -s $$1 || (umask 077 && head -c 24 /dev/urandom | base64 > $$1); }
         secret keys/http.token
         mkdir -p keys/tokens

@@ -31,7 +31,7 @@ public sealed class ActorClusterTests : ActorTests
 
         Assert.Equal(4, cluster.Submit(One).WaitForResponse().Result.Span[0]);
         var genesis = cluster.World.Genesis;
-        Assert.Equal((chain.Protocol, chain.Election, signatures, chain.Limits), (genesis.Protocol, genesis.Leaders, genesis.Signatures, genesis.Limits));
+        Assert.Equal((chain.Protocol, chain.Election, signatures, chain.Limits with { ResponseQuota = 64L << 30 }), (genesis.Protocol, genesis.Leaders, genesis.Signatures, genesis.Limits));
     }
 
     [Fact]

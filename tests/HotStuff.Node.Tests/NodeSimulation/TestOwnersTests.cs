@@ -33,7 +33,7 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
     public async Task A_test_cluster_runs_timers_and_versions_after_its_first_owner_has_replaced_its_key()
     {
         await using var cluster = await TestCluster.CreateAsync<Notes>(
-            new() { Replicas = 1, Chain = ChainOptions.Default, Authorities = ["Any Name", "beta"] });
+            new() { Replicas = 1, Chain = new ChainOptions { StateMachineVersion = 1 }, Authorities = ["Any Name", "beta"] });
         var beta = new TypedClient(cluster.As("beta"));
         await beta.SendAsync(new Write(1));
 

@@ -17,8 +17,8 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_replica_saves_its_state_when_its_host_stops_and_resumes_with_its_stored_responses()
     {
-        // With incremental snapshots the database always exists, so it would not show that the stop has saved the state.
-        var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { PagedCheckpoints = false } };
+        // With incremental snapshots or a response quota the database always exists, so it would not show that the stop has saved the state.
+        var chain = new ChainOptions { Limits = ChainOptions.Default.Limits with { PagedCheckpoints = false }, HasExactQuotas = true };
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(new() { Chain = chain, Replicas = 1 });
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         var saved = Path.Combine(cluster.DataDirectoryOf(0), "state", "live");

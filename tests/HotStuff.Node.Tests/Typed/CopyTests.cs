@@ -242,7 +242,7 @@ public sealed class CopyTests
     [Trait("Run", "long")]
     public async Task A_copy_of_a_cluster_follows_a_migration_of_several_blocks()
     {
-        await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new() { Chain = ChainOptions.Default });
+        await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new() { Chain = new ChainOptions { StateMachineVersion = 1 } });
         await new TypedClient(cluster.Client).SendAsync(new Enroll(0, 25));
         await cluster.WhenSameStateAsync();
         await _copy.FollowAsync(cluster.Client, update => update.IsConsistent);

@@ -216,7 +216,10 @@ public sealed class HangTests
 
     public sealed class Probe
     {
-        public IList<string> Seen { get; } = [];
+        // A replica would not start with a list that it can see.
+        private readonly Lazy<List<string>> _seen = new();
+
+        public IList<string> Seen => _seen.Value;
 
         public TaskCompletionSource<bool> FilterMayReturn { get; } = new();
     }

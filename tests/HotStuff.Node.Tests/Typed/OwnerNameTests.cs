@@ -135,7 +135,7 @@ public sealed class OwnerNameTests : IDisposable
     public async Task A_cluster_keeps_the_names_across_a_key_replacement_and_a_rehearsal_sees_them()
     {
         await using var cluster = await TestCluster.CreateAsync<Gifts>(
-            new() { Replicas = 1, Chain = ChainOptions.Default, Authorities = ["beta", "alpha"] });
+            new() { Replicas = 1, Chain = new ChainOptions { StateMachineVersion = 1 }, Authorities = ["beta", "alpha"] });
         await cluster.ReplaceAuthorityAsync("alpha");
 
         await AssertNamesAsync(new TypedClient(cluster.As("alpha")), new TypedClient(cluster.As("beta")));

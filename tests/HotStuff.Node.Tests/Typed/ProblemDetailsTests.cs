@@ -28,7 +28,7 @@ public sealed class ProblemDetailsTests
     [Fact]
     public async Task A_command_that_no_epoch_allowed_is_too_large_also_with_an_idempotency_key()
     {
-        var command = new Old.Stock(new string('a', 100_000), 1);
+        var command = new Old.Stock(new string('a', 300_000), 1);
 
         Assert.Equal("413 CommandTooLarge False", await ProblemOfAsync(() => new TypedClient(_chain).SendAsync(command, "order-17")));
     }

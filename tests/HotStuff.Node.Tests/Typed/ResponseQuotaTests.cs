@@ -165,7 +165,7 @@ public sealed class ResponseQuotaTests
     private static TestClusterOptions WithHealthChecks(List<IServiceProvider> hosts) => new()
     {
         Replicas = 1,
-        Chain = ChainOptions.Default,
+        Chain = new ChainOptions { HasExactQuotas = true },
         Configure = (_, host) =>
         {
             host.Services.AddHealthChecks().AddHotStuffReplica();

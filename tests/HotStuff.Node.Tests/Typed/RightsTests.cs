@@ -34,7 +34,7 @@ public sealed class RightsTests
     public async Task On_replicas_a_hostile_member_achieves_nothing_and_a_version_begins()
     {
         await using var cluster = await TestCluster.CreateAsync<Accounts>(
-            new() { Chain = ChainOptions.Default, Authorities = ["alpha", "beta", "gamma"] });
+            new() { Chain = new ChainOptions { StateMachineVersion = 1 }, Authorities = ["alpha", "beta", "gamma"] });
         var alpha = cluster.As("alpha");
 
         await PlayAsync(alpha, cluster.As("beta"), cluster.As("gamma"));

@@ -16,8 +16,8 @@ public sealed class SameLimitsTests(SameLimitsTests.Clusters clusters) : IClassF
         ChainOptions.Default.Limits with { MaxBlockBytes = 9 * MiB, StorageQuota = 64 * KiB, ResponseQuota = 2 * MiB };
 
     [Theory]
-    [InlineData("command", 64 * KiB, "CommandTooLarge")]
-    [InlineData("query", 64 * KiB, "CommandTooLarge")]
+    [InlineData("command", 256 * KiB, "CommandTooLarge")]
+    [InlineData("query", 256 * KiB, "CommandTooLarge")]
     [InlineData("result", 8 * MiB, "ResultForgotten")]
     [InlineData("answer", ExecutionRules.MaxAnswerBytes, "AnswerTooLarge")]
     [InlineData("typed response", MiB - 2, "Failed")]

@@ -134,7 +134,7 @@ public sealed class VersionStartTests
     [Trait("Run", "long")]
     public async Task A_test_cluster_fails_with_the_exception_of_a_migration_and_keeps_running()
     {
-        await using var cluster = await TestCluster.CreateAsync<PickyClub>(new() { Chain = ChainOptions.Default, Replicas = 1 });
+        await using var cluster = await TestCluster.CreateAsync<PickyClub>(new() { Chain = new ChainOptions { StateMachineVersion = 1 }, Replicas = 1 });
         var club = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         await club.SendAsync(new Enroll(0, 35));
 
@@ -255,7 +255,7 @@ public sealed class VersionStartTests
     {
         await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new()
         {
-            Chain = ChainOptions.Default,
+            Chain = new ChainOptions { StateMachineVersion = 1 },
             TypedFormat = 3,
             Replicas = 1,
             Configure = (_, host) => host.Configuration["HotStuff:State:Store"] = "disk",

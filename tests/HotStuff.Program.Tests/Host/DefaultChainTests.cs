@@ -12,7 +12,16 @@ public sealed class DefaultChainTests : IDisposable
         Protocol = "hotstuff2",
         Leaders = "shuffled",
         Signatures = "ed25519",
-        Limits = new ProtocolLimits { SignedCommands = true, BatchDigests = true, PagedCheckpoints = true, TypedFormat = 5 },
+        Limits = new ProtocolLimits
+        {
+            SignedCommands = true,
+            BatchDigests = true,
+            PagedCheckpoints = true,
+            TypedFormat = 5,
+            MaxCommandBytes = 256 * 1024,
+            ResponseQuota = 64L << 30,
+        },
+        StateMachineVersion = 1,
     };
 
     private readonly TemporaryDirectory _directory = new();
@@ -22,14 +31,44 @@ public sealed class DefaultChainTests : IDisposable
     [Fact]
     public void The_library_creates_the_default_chain() => Assert.Equal(Expected, TermsOf(KeyGenerator.Create("test", 4).Genesis));
 
-    [Theory]
-    [InlineData("genesis.json", "keygen")]
-    [PlatformData(Needs.Ecdsa, "operator/genesis.json", "provision", "--hosts", "a", "--open")]
-    public async Task A_command_creates_the_default_chain(string genesis, params string[] command)
+    [Fact]
+    public async Task Keygen_creates_the_default_chain()
     {
-        await RunAsync([.. command, "--out", _directory.File("out")]);
+        await RunAsync("keygen", "--out", _directory.File("out"));
 
-        Assert.Equal(Expected, TermsIn($"out/{genesis}"));
+        Assert.Equal(Expected, TermsIn("out/genesis.json"));
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task Provision_names_the_key_value_store_which_stores_no_responses()
+    {
+        await RunAsync("provision", "--hosts", "a", "--open", "--out", _directory.File("out"));
+
+        Assert.Equal(Expected with { Limits = Expected.Limits with { StateMachine = "kv", ResponseQuota = null } }, TermsIn("out/operator/genesis.json"));
+    }
+
+    [Theory]
+    [InlineData(1 << 20, (1 << 20) + (256 << 10), "--command-bytes", "1MiB")]
+    [InlineData(400 << 10, 512 << 10, "--command-bytes", "400KiB")]
+    [InlineData(64 << 10, 128 << 10, "--block-bytes", "128KiB")]
+    public async Task The_sizes_of_commands_and_blocks_follow_each_other(int command, int block, params string[] options)
+    {
+        await RunAsync(["keygen", "--out", _directory.File("out"), .. options]);
+
+        var limits = TermsIn("out/genesis.json").Limits;
+        Assert.Equal((command, block), (limits.MaxCommandBytes, limits.MaxBlockBytes));
+    }
+
+    [Theory]
+    [InlineData(null, 1, "--response-quota 64GiB")]
+    [InlineData("typed", 2, "--response-quota 64GiB --storage-quota 2GiB")]
+    [InlineData("kv", 2, "--storage-quota 2GiB")]
+    public void An_update_adds_only_the_quotas_that_a_chain_lacks(string? machine, int authorities, string quotas)
+    {
+        var keys = new ClientAuthorities(Enumerable.Range(0, authorities).Select(i => TestKit.TestAuthorities.OwnerOf($"{i}")));
+        var limits = Expected.Limits with { TypedFormat = 4, StateMachine = machine, Authorities = keys, ResponseQuota = null, HistoryQuota = 1 << 20 };
+
+        Assert.Equal($"--typed-format {ProtocolLimits.LatestTypedFormat} {quotas}", string.Join(' ', new LimitOptions().ToUpdate(limits)));
     }
 
     [PlatformTheory(Needs.Ecdsa)]
@@ -39,7 +78,7 @@ public sealed class DefaultChainTests : IDisposable
     [InlineData(null, "--typed-format", "2")]
     public async Task A_provisioned_program_gets_a_response_quota(long? quota, params string[] options)
     {
-        await RunAsync(["provision", "--hosts", "a", "--program", "/opt/shop/Shop", "--out", _directory.File("out"), .. options]);
+        await RunAsync(["provision", "--hosts", "a", "--program", "/opt/shop/Shop", "--out", _directory.File("out"), .. Named(options)]);
 
         Assert.Equal(quota, TermsIn("out/operator/genesis.json").Limits.ResponseQuota);
     }
@@ -48,7 +87,7 @@ public sealed class DefaultChainTests : IDisposable
     public async Task The_claims_for_data_and_backups_have_room_for_a_full_response_quota()
     {
         await RunAsync(
-            "provision", "--kubernetes", "--hosts", "a", "--program", "/app/Shop", "--response-quota", "10GiB", "--backups", "/backups",
+            "provision", "--kubernetes", "--hosts", "a", "--program", "/app/Shop", "--machine=shop", "--state-machine-version=1", "--response-quota", "10GiB", "--backups", "/backups",
             "--out", _directory.File("out"));
 
         var files = Directory.GetFiles(_directory.File("out"), "*.yaml", SearchOption.AllDirectories);
@@ -58,33 +97,46 @@ public sealed class DefaultChainTests : IDisposable
     }
 
     [Theory]
-    [InlineData(8L << 30)]
-    [InlineData(1L << 30, "--history-quota", "1GiB")]
-    [InlineData(null, "--history-quota", "none")]
-    [InlineData(null, "--typed-format", "3")]
-    public async Task A_chain_of_several_owners_gets_a_history_quota(long? quota, params string[] options)
+    [InlineData(2L << 30, 8L << 30)]
+    [InlineData(3L << 30, 1L << 30, "--storage-quota", "3GiB", "--history-quota", "1GiB")]
+    [InlineData(null, null, "--storage-quota", "none", "--history-quota", "none")]
+    [InlineData(2L << 30, null, "--typed-format", "3")]
+    public async Task A_chain_of_several_owners_gets_quotas_for_storage_and_history(long? storage, long? history, params string[] options)
     {
         await RunAsync("member", "create", "alpha", "--host", "a", "--authority", "--out", _directory.File("a"));
         await RunAsync("member", "create", "beta", "--host", "b", "--authority", "--out", _directory.File("b"));
         string[] members = [_directory.File("a/alpha.member.json"), _directory.File("b/beta.member.json")];
 
-        await RunAsync(["member", "assemble", .. members, "--chain", "test", "--out", _directory.File("genesis.json"), .. options]);
+        await RunAsync(["member", "assemble", .. members, "--chain", "test", "--out", _directory.File("genesis.json"), .. Named(options)]);
         var assembled = TermsIn("genesis.json").Limits;
         await RunAsync(["keygen", "--authorities", string.Join(',', assembled.Authorities!.Keys), "--out", _directory.File("out"), .. options]);
 
-        Assert.Equal((quota, quota), (assembled.HistoryQuota, TermsIn("out/genesis.json").Limits.HistoryQuota));
+        Assert.All([assembled, TermsIn("out/genesis.json").Limits], limits => Assert.Equal((storage, history), (limits.StorageQuota, limits.HistoryQuota)));
+    }
+
+    [Fact]
+    public void The_library_gives_several_owners_the_same_quotas()
+    {
+        ChainOwner[] owners = [new(TestKit.TestAuthorities.OwnerOf("alpha"), "alpha"), new(TestKit.TestAuthorities.OwnerOf("beta"), "beta")];
+
+        var limits = KeyGenerator.Create("test", 1, new ChainOptions { Owners = owners }).Genesis.Limits;
+
+        Assert.Equal((64L << 30, 2L << 30, 8L << 30), (limits.ResponseQuota, limits.StorageQuota, limits.HistoryQuota));
     }
 
     [Fact]
     public async Task Members_assemble_the_default_chain()
     {
         await RunAsync("member", "create", "alpha", "--host", "a", "--out", _directory.Path);
-        await RunAsync(
-            "member", "assemble", _directory.File("alpha.member.json"), "--chain", "test", "--open", "--out", _directory.File("genesis.json"));
+        string[] assemble =
+            ["member", "assemble", _directory.File("alpha.member.json"), "--chain", "test", "--open", "--out", _directory.File("genesis.json")];
+
+        Assert.Contains("--program is missing", (await InProcess.RunAsync(assemble)).FailedWith(2), StringComparison.Ordinal);
+        await RunAsync(Named(assemble));
 
         var terms = TermsIn("genesis.json");
         Assert.Equal("alpha", Assert.Single(terms.Limits.Owners.All).Name);
-        Assert.Equal(Expected with { Limits = Expected.Limits with { Owners = terms.Limits.Owners, ResponseQuota = 64L << 30 } }, terms);
+        Assert.Equal(Expected with { Limits = Expected.Limits with { Owners = terms.Limits.Owners, StateMachine = "shop" } }, terms);
     }
 
     [Fact]
@@ -138,8 +190,17 @@ public sealed class DefaultChainTests : IDisposable
 
     private static async Task RunAsync(params string[] arguments) => (await InProcess.RunAsync(arguments)).Succeeded();
 
-    private static ChainOptions TermsOf(Genesis genesis) =>
-        new() { Protocol = genesis.Protocol, Leaders = genesis.Leaders, Signatures = genesis.Signatures, Limits = genesis.Limits };
+    private static string[] Named(string[] options) =>
+        options is ["--typed-format", "2"] ? options : [.. options, "--machine=shop", "--state-machine-version=1"];
+
+    private static ChainOptions TermsOf(Genesis genesis) => new()
+    {
+        Protocol = genesis.Protocol,
+        Leaders = genesis.Leaders,
+        Signatures = genesis.Signatures,
+        Limits = genesis.Limits,
+        StateMachineVersion = genesis.Terms.StateMachineVersion,
+    };
 
     private ChainOptions TermsIn(string file) => TermsOf(Genesis.Load(_directory.File(file)));
 }

@@ -121,7 +121,7 @@ public sealed class KeygenTests
     {
         using var directory = new TemporaryDirectory();
 
-        var result = await InProcess.RunAsync("keygen", "--block-bytes", "2048", "--out", directory.Path);
+        var result = await InProcess.RunAsync("keygen", "--block-bytes", "2048", "--command-bytes", "4096", "--out", directory.Path);
 
         Assert.Contains("maxCommandBytes", result.FailedWith(2), StringComparison.Ordinal);
     }

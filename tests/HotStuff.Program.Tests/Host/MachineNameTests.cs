@@ -34,7 +34,7 @@ public sealed class MachineNameTests : IDisposable
     [Fact]
     public async Task A_named_chain_rejects_another_program_before_it_creates_data()
     {
-        await KeygenAsync("--machine shop");
+        await KeygenAsync("--machine shop --state-machine-version 1");
 
         var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new KeyValueStore()));
 
@@ -50,7 +50,7 @@ public sealed class MachineNameTests : IDisposable
     [InlineData("events", "audit @ --key-value")]
     public async Task A_command_without_the_right_program_names_it(string machine, string line)
     {
-        await KeygenAsync($"--machine {machine}");
+        await KeygenAsync($"--machine {machine} --state-machine-version 1");
 
         var result = await InProcess.RunAsync(Words($"{line} --genesis @genesis.json"));
 
@@ -62,6 +62,41 @@ public sealed class MachineNameTests : IDisposable
     [InlineData("--machine shop --typed-format 2", "add --typed-format 5")]
     public async Task A_name_that_some_replica_could_not_read_is_rejected(string options, string problem) =>
         Assert.Contains(problem, (await InProcess.RunAsync(Words($"keygen --out @ {options}"))).FailedWith(2), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(typeof(Shop), "shop")]
+    [InlineData(typeof(RenamedShop), "renamed-shop")]
+    [InlineData(typeof(HTTPLog_V2), "http-log-v2")]
+    [InlineData(typeof(Book<Shop, int>), "book.shop.int32")]
+    [InlineData(typeof(Hidden), "hidden")]
+    [InlineData(typeof(Events), "events-862417b9")]
+    [InlineData(typeof(Bücher), "bcher-958ec9bf")]
+    [InlineData(typeof(账本), "fcaba660")]
+    [InlineData(typeof(TheRegisterOfAllShipmentsBetweenTheMembers), "the-register-of-all-shi-010dc3d3")]
+    public void Any_class_has_a_valid_name_that_never_changes(Type machine, string name) => Assert.Equal(name, Consensus.MachineNames.Of(machine));
+
+    [Fact]
+    public async Task A_renamed_class_is_told_the_line_that_lets_it_start()
+    {
+        await KeygenAsync($"--machine {new Shop().StateMachineName} --state-machine-version 1");
+
+        var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new RenamedShop()));
+
+        Assert.EndsWith("public override string StateMachineName => \"shop\";", problem.Message, StringComparison.Ordinal);
+        await StartAndStopAsync(new NamedShop());
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_chain_named_typed_admits_any_class_and_its_directory_keeps_that_name_for_a_rollback()
+    {
+        await KeygenAsync("--machine typed --state-machine-version 1");
+
+        await StartAndStopAsync(new Shop(), AddItem(1));
+        await StartAndStopAsync(new RenamedShop(), AddItem(2));
+
+        Assert.Equal("typed", new MachineFile(Data).Name);
+    }
 
     [Fact]
     public void The_name_is_part_of_the_chain_id()
@@ -78,7 +113,7 @@ public sealed class MachineNameTests : IDisposable
         Use(new Shop());
         Assert.Throws<ConfigurationProblemException>(() => Use(new Library()));
         Use(new NamedShop());
-        Assert.Throws<ConfigurationProblemException>(() => Use(new Shop()));
+        Assert.Throws<ConfigurationProblemException>(() => Use(new RenamedShop()));
     }
 
     [Fact]
@@ -170,6 +205,21 @@ public sealed class MachineNameTests : IDisposable
 
     public sealed class RenamedShop : Shop;
 
+    private sealed class HTTPLog_V2 : Shop;
+
+    private sealed class Book<TOne, TOther> : Shop
+    {
+        public (TOne, TOther) Kinds { get; }
+    }
+
+    private sealed class Events : Shop;
+
+    private sealed class Bücher : Shop;
+
+    private sealed class 账本 : Shop;
+
+    private sealed class TheRegisterOfAllShipmentsBetweenTheMembers : Shop;
+
     public sealed class NamedShop : Shop
     {
         public override string StateMachineName => "shop";
@@ -182,3 +232,5 @@ public sealed class MachineNameTests : IDisposable
         public int Apply(Count command) => _books.Count;
     }
 }
+
+file sealed class Hidden : MachineNameTests.Shop;

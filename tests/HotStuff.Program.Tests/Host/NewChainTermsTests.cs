@@ -37,7 +37,7 @@ public sealed class NewChainTermsTests : IDisposable
 
     [Theory]
     [InlineData("genesis.json", "beta r1 at 2", "keygen")]
-    [PlatformData(Needs.Ecdsa, "operator/genesis.json", "alpha r0 beta r1 at 2", "provision", "--hosts=a,b", "--program=/opt/a/A", "--owner-name=alpha")]
+    [PlatformData(Needs.Ecdsa, "operator/genesis.json", "alpha r0 beta r1 at 2", "provision", "--hosts=a,b", "--program=/opt/a/A", "--machine=a", "--owner-name=alpha")]
     public async Task A_command_binds_names_and_the_version(string genesis, string expected, params string[] command)
     {
         (await RunAsync([.. command, "--owner", $"beta={Key},1", "--state-machine-version=2"])).Succeeded();
@@ -72,7 +72,7 @@ public sealed class NewChainTermsTests : IDisposable
     {
         using var owners = new Owners();
         await owners.CreateAsync("alpha", null, "--authority", "--signatures", signatures);
-        (await owners.AssembleAsync(["alpha"], "--state-machine-version=2")).Succeeded();
+        (await owners.AssembleAsync(["alpha"], "--machine=shop", "--state-machine-version=2")).Succeeded();
 
         var check = await owners.CheckAsync("alpha", null, signatures == "bls" ? ["--exchange", _directory.File("exchange")] : []);
 
@@ -88,6 +88,10 @@ public sealed class NewChainTermsTests : IDisposable
     [InlineData("does not exist", "keygen", "--owner", $"alpha={Key},4")]
     [InlineData("no owners to name", "provision", "--hosts=a", "--open", "--owner-name=alpha")]
     [InlineData("needs --program", "provision", "--hosts=a", "--state-machine-version=2")]
+    [InlineData("--state-machine-version is missing", "keygen", "--machine=shop")]
+    [InlineData("no program '/opt/a/A' on this machine, so pass", "provision", "--hosts=a", "--program=/opt/a/A")]
+    [InlineData("no program '/opt/a/A' on this machine, so pass", "provision", "--hosts=a", "--program=/opt/a/A", "--machine=a")]
+    [InlineData("no program 'A.dll' on this machine, so pass", "keygen", "--program=A.dll", "--state-machine-version=1")]
     public async Task A_command_rejects_terms_that_cannot_work(string problem, params string[] command) =>
         Assert.Contains(problem, (await RunAsync(command)).FailedWith(2), StringComparison.Ordinal);
 

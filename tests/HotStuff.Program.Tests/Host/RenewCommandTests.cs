@@ -110,5 +110,5 @@ public sealed class RenewCommandTests : IDisposable
     private string In(string file) => Path.Combine(Folder, file);
 
     private async Task ProvisionAsync() => Assert.Equal(0, (await InProcess.RunAsync(
-        "provision", "--hosts", "127.0.0.1", "--days", "1", "--program", "/opt/shop/Shop", "--out", Folder)).ExitCode);
+        "provision", "--hosts", "127.0.0.1", "--days", "1", "--program", "/opt/shop/Shop", "--machine=shop", "--state-machine-version=1", "--out", Folder)).ExitCode);
 }

@@ -33,7 +33,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
         var file = _files.File("genesis.json");
 
         (await Tool.RunAsync(
-            ["member", "assemble", .. Owners.Select(owner => $"{_chain}/{owner}.member.json"), "--chain", "new", "--out", file])).Succeeded();
+            ["member", "assemble", .. Owners.Select(owner => $"{_chain}/{owner}.member.json"), "--chain", "new", "--machine", "kv", "--out", file])).Succeeded();
 
         var (released, assembled) = (Genesis.Load(GenesisFile), Genesis.Load(file));
         Assert.Equal(released.Validators.AsEnumerable(), assembled.Validators.AsEnumerable());

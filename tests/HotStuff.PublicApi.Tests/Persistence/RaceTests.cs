@@ -20,7 +20,8 @@ public sealed class RaceTests : IAsyncLifetime
 
     public RaceTests()
     {
-        _chain = new InMemoryClient(_store);
+        // Small commands make the large events and snapshots take several.
+        _chain = new InMemoryClient(_store, new() { MaxCommandBytes = 64 * 1024 });
         _link = new Tap(_chain);
         (_app, _other) = (new App(_link, clock: _clock), new App(_chain));
     }

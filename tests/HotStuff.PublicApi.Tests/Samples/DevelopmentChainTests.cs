@@ -32,7 +32,7 @@ public sealed class DevelopmentChainTests : IDisposable
     }
 
     [Fact]
-    public void The_chain_begins_at_the_latest_version_and_can_be_created_again()
+    public void The_chain_has_the_name_the_latest_version_and_a_quota_and_can_be_created_again()
     {
         GrantOfHost();
         File.Delete(_directory.File("genesis.json"));
@@ -40,6 +40,8 @@ public sealed class DevelopmentChainTests : IDisposable
 
         Assert.Equal(_directory.File("developer.grant"), GrantOfHost());
         Assert.Equal(new Settlement.Ledger().LatestVersion, EpochConfiguration.Of(Genesis.Load(_directory.File("genesis.json"))).StateMachineVersion);
+        Assert.Equal("settlement", (string?)JsonNode.Parse(File.ReadAllText(_directory.File("genesis.json")))!["stateMachine"]);
+        Assert.Equal(64L << 30, Genesis.Load(_directory.File("genesis.json")).Limits.ResponseQuota);
     }
 
     [Fact]

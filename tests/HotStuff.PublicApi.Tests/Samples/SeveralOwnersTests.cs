@@ -27,7 +27,7 @@ public sealed class SeveralOwnersTests : IDisposable
     [Fact]
     public async Task Four_owners_found_a_chain_cannot_operate_each_others_nodes_and_replace_a_member()
     {
-        await FoundAsync("ed25519");
+        await FoundAsync("ed25519", ["--machine", "kv"]);
         await Task.WhenAll(Founders.Select(StartNode).ToList().Select(node => node.LineWithAsync(" ready: ")));
 
         await RunAsync("alpha/production/operator", ["kv", "put", "colour", "green", .. Client]);
@@ -56,8 +56,8 @@ public sealed class SeveralOwnersTests : IDisposable
     [Fact]
     public async Task Each_owners_program_starts_in_its_provisioned_folder_and_commits_a_command()
     {
-        await FoundAsync("bls-multi", "--program", "/opt/auctions/Auctions");
         var program = Path.Combine(Checkout.OutputOf("samples/Auctions"), "Auctions.dll");
+        await FoundAsync("bls-multi", ["--program", program], "--program", "/opt/auctions/Auctions");
         var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
         var lines = await Task.WhenAll(hosts.Select(host => host.LineWithAsync("Now listening on: ")));
         using var http = new HttpClient { BaseAddress = new Uri(lines[0].Split(' ')[^1]) };
@@ -68,13 +68,13 @@ public sealed class SeveralOwnersTests : IDisposable
         Assert.Equal(0, (await hosts[0].InterruptAsync()).ExitCode);
     }
 
-    private async Task FoundAsync(string signatures, params string[] options)
+    private async Task FoundAsync(string signatures, string[] machine, params string[] options)
     {
         foreach (var owner in Founders)
             await CreateAsync(owner, signatures);
         foreach (var owner in Founders[1..])
             Send($"{owner}.member.json", owner, "alpha");
-        await RunAsync("alpha", ["member", "assemble", .. Founders.Select(owner => $"{owner}.member.json"), "--chain", "settlement"]);
+        await RunAsync("alpha", ["member", "assemble", .. Founders.Select(owner => $"{owner}.member.json"), "--chain", "settlement", .. machine]);
         foreach (var owner in Founders[1..])
             Send("genesis.json", "alpha", owner);
 

@@ -71,7 +71,7 @@ internal static class EpochRules
         if (limits.StateMachine is { } named && !MachineNames.Fits(named, actual))
         {
             throw new ConfigurationProblemException(
-                $"the chain's state machine is '{named}', not '{actual}': use {MachineNames.ProgramOf(named)}");
+                $"the chain's state machine is '{named}', not '{actual}': {MachineNames.Advice(named, actual)}");
         }
     }
 

@@ -5,6 +5,8 @@ namespace HotStuff.Crypto;
 /// <summary>The protocol, signatures and limits of a new chain. Unset properties have the defaults of <c>hotstuff keygen</c>.</summary>
 public sealed record ChainOptions
 {
+    private readonly int? _version;
+
     /// <summary>The chain that <c>hotstuff keygen</c> creates. A later release may give it newer formats.</summary>
     public static ChainOptions Default { get; } = new();
 
@@ -22,8 +24,10 @@ public sealed record ChainOptions
     /// The limits and formats. To change a limit, write <c>ChainOptions.Default.Limits with { SnapshotBlocks = 100 }</c>, because
     /// <c>new ProtocolLimits()</c> selects the oldest formats.
     /// </summary>
+    /// <remarks>The chain gets its default quotas in place of those that are null. For no limit, set a quota that nobody reaches.</remarks>
     public ProtocolLimits Limits { get; init; } = new()
     {
+        MaxCommandBytes = 256 * 1024,
         SignedCommands = true,
         BatchDigests = true,
         PagedCheckpoints = true,
@@ -38,12 +42,24 @@ public sealed record ChainOptions
     public IReadOnlyList<ChainOwner> Owners { get; init; } = [];
 
     /// <summary>
-    /// The version of the rules with which the chain begins, by default 1. Set it to your state machine's <c>LatestVersion</c>. A later
-    /// version than 1 requires typed format 4.
+    /// The version of the rules with which the chain begins, by default 1. <see cref="For"/> sets it. A later version than 1 requires
+    /// typed format 4.
     /// </summary>
-    public int StateMachineVersion { get; init; } = 1;
+    public int StateMachineVersion { get => _version ?? 1; init => _version = value; }
+
+    /// <summary>Whether <see cref="StateMachineVersion"/> was set.</summary>
+    internal bool HasVersion => _version is not null;
+
+    /// <summary>Whether a quota that is null means no limit, as after the option <c>none</c>, and not the default.</summary>
+    internal bool HasExactQuotas { get; init; }
 
     internal string Election => Leaders ?? LeaderElections.DefaultOf(Protocol);
+
+    /// <summary>Returns options for a chain that admits only this state machine, and begins with its latest rules.</summary>
+    /// <param name="stateMachineName">Its <c>StateMachineName</c>.</param>
+    /// <param name="latestVersion">Its <c>LatestVersion</c>.</param>
+    public ChainOptions For(string stateMachineName, int latestVersion) =>
+        this with { Limits = Limits with { StateMachine = stateMachineName }, StateMachineVersion = latestVersion };
 
     /// <summary>The <see cref="Limits"/> with the <see cref="Owners"/>.</summary>
     internal ProtocolLimits LimitsWithOwners() => OwnersFormat.AddTo(

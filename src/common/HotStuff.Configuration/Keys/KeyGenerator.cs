@@ -28,6 +28,8 @@ public static class KeyGenerator
                 + "write ChainOptions.Default.Limits with { ... } instead of new ProtocolLimits { ... }");
         }
 
+        if (!options.HasExactQuotas)
+            options = options with { Limits = options.LimitsWithOwners().WithDefaultQuotas(), Owners = [] };
         return CreateInAnyFormat(chain, replicas, options, address, secret);
     }
 
@@ -79,7 +81,7 @@ public static class KeyGenerator
         return CreateInAnyFormat(chain, replicas, options, address, secret);
     }
 
-    /// <summary>Like <see cref="Create"/>, but also allows unsigned commands.</summary>
+    /// <summary>Like <see cref="Create"/>, but adds no quotas, and also allows unsigned commands.</summary>
     internal static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) CreateInAnyFormat(
         string chain, int replicas, ChainOptions options, Func<int, ReplicaAddress>? address, Func<int, byte[]>? secret)
     {

@@ -54,13 +54,14 @@ internal sealed class KeygenCommand : HostCommand
         : base("keygen", "Creates a new chain's genesis.json (public) and one private key file per replica (mode 0600).")
     {
         Add([_chain, _replicas, _hosts, _basePort, _out, _force, _terms.Protocol, _terms.Leaders, _terms.Signatures, .. _terms.Limits.All]);
-        Add(OptionGroup.Chain, _terms.Owners, _terms.Version);
+        Add(OptionGroup.Chain, _terms.Owners, _terms.Program, _terms.Version);
         Add(OptionGroup.Ceremony, _distributed, _replica, _exchange, _without, _wait, _epoch, _key);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff keygen --replicas 4 --out ./keys",
+        "hotstuff keygen --replicas 4 --program publish/Shop.dll --out ./keys",
         "hotstuff keygen --replicas 4 --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4 --chain payments --out ./keys",
         "hotstuff keygen --distributed --replica 1 --replicas 4 --hosts a,b,c,d --exchange /mnt/shared/ceremony --out ./keys",
         "hotstuff keygen --distributed --replica 1 --exchange /mnt/shared/ceremony --out ./keys --without 3",
@@ -77,18 +78,17 @@ internal sealed class KeygenCommand : HostCommand
                 throw ProblemException.Usage($"{option.Name} is only for keygen --distributed");
         }
 
-        return MakeAll(arguments);
+        return MakeAll(arguments, await NewTermsAsync(arguments, cancellationToken));
     }
 
-    private ChainOptions NewTerms(ParseResult arguments)
+    private async Task<ChainOptions> NewTermsAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var terms = _terms.Read(arguments);
-        return terms with { Limits = _terms.Limits.ForOwners(arguments, terms.Limits) };
+        var terms = await _terms.ReadAsync(arguments, arguments.GetValue(_terms.Program), cancellationToken);
+        return terms with { Limits = _terms.Limits.WithQuotas(arguments, terms.Limits), HasExactQuotas = true };
     }
 
-    private int MakeAll(ParseResult arguments)
+    private int MakeAll(ParseResult arguments, ChainOptions terms)
     {
-        var terms = NewTerms(arguments);
         var replicas = CommonOptions.ReplicasOf(arguments, _replicas, terms.Protocol);
         var addresses = CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas);
         var (genesis, keys) = KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addresses);
@@ -163,7 +163,10 @@ internal sealed class KeygenCommand : HostCommand
     {
         // Released scripts may pass --typed-format, which has no effect here.
         var limits = _terms.Limits.All.Except([_terms.Limits.TypedFormat]);
-        Option[] terms = [_chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Version, _hosts, _basePort, .. limits];
+        Option[] terms =
+        [
+            _chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Program, _terms.Version, _hosts, _basePort, .. limits,
+        ];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");
         return new DistributedEpochKeys(
@@ -184,7 +187,7 @@ internal sealed class KeygenCommand : HostCommand
         if (keygen.IsFinished())
             return true;
         var state = rounds.Find();
-        var terms = Terms(arguments, state?.Terms);
+        var terms = await TermsAsync(arguments, state?.Terms, cancellationToken);
         if (state is null)
             state = keygen.Begin(terms, AddressOf(replica, arguments, terms.Replicas));
         else
@@ -193,10 +196,10 @@ internal sealed class KeygenCommand : HostCommand
     }
 
     /// <summary>Omitted options fall back to <paramref name="agreed"/>, then to their defaults.</summary>
-    private CeremonyTerms Terms(ParseResult arguments, CeremonyTerms? agreed)
+    private async Task<CeremonyTerms> TermsAsync(ParseResult arguments, CeremonyTerms? agreed, CancellationToken cancellationToken)
     {
         var terms = agreed is null
-            ? NewTerms(arguments)
+            ? await NewTermsAsync(arguments, cancellationToken)
             : _terms.Read(arguments, new ChainOptions
             {
                 Protocol = agreed.Protocol,

@@ -212,7 +212,7 @@ internal sealed partial class KvCommand : HostCommand
             }
             catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.CommandTooLarge)
             {
-                throw ProblemException.Usage($"{exception.Message}, including key and value");
+                throw ProblemException.Usage($"with its key and value, {exception.Message}");
             }
         }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -36,9 +37,20 @@ internal sealed class StatusCommand : HostCommand
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         Terminal.Lines(health.Lines());
         Terminal.Output.Write(StatusTable.Of(chain.Located, chain.Replicas, health.Names, chain.Observers));
-        return health.Failure() is { } failure
-            ? throw new ProblemException(chain.Advice is null ? failure : $"{failure}; {chain.Advice}")
-            : ExitCode.Ok;
+        if (health.Failure() is { } failure)
+            throw new ProblemException(chain.Advice is null ? failure : $"{failure}; {chain.Advice}");
+        AdviseUpdate(arguments, chain.Configuration.Limits);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>In the latest format, a missing quota is the members' choice. Unsigned commands rule out typed services.</summary>
+    private void AdviseUpdate(ParseResult arguments, ProtocolLimits limits)
+    {
+        if (limits.TypedFormat >= ProtocolLimits.LatestTypedFormat || !limits.SignedCommands)
+            return;
+        var options = _current.Repeat(arguments).Concat(new LimitOptions().ToUpdate(limits));
+        Console.Out.WriteLine($"The chain has typed format {limits.TypedFormat}. Once all replicas and clients are upgraded, update it:");
+        Console.Out.WriteLine($"  hotstuff epoch draft {string.Join(' ', options.Select(Shell.Word))}");
     }
 
     private static async Task<ChainHealth> AskAsync(ClientOptions options, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Offline;
 using HotStuff.Storage;
@@ -11,6 +12,8 @@ namespace HotStuff.CommandLine;
 internal sealed class ServiceProgram
 {
     private const int MaxLines = 1000;
+
+    private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
 
     /// <exception cref="ProblemException">There is no such file.</exception>
     public ServiceProgram(string path) => FullPath = File.Exists(path)
@@ -40,6 +43,27 @@ internal sealed class ServiceProgram
         path is not null ? new ServiceProgram(path) { Settings = ReadSettings(settingsFile) }
         : settingsFile is null ? null
         : throw ProblemException.Usage("--settings needs --program");
+
+    /// <summary>Asks the program what a new chain must know about its state machine.</summary>
+    /// <exception cref="ProblemException">The program failed, or started no replica.</exception>
+    public async Task<MachineDescription> DescribeAsync(PortPlan ports, CancellationToken cancellation)
+    {
+        // A program may resolve its client before it starts its host, which takes some genesis file.
+        using var folder = ScratchDirectory.Create();
+        var genesisFile = folder.PathOf("genesis.json");
+        KeyGenerator.Create("trial", replicas: 1, address: ports.Local).Genesis.Save(genesisFile);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(DescriptionBound);
+        try
+        {
+            return DescriptionPlan.Read(await RunAsync(new DescriptionPlan(genesisFile), timeout.Token));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new ProblemException(
+                $"{FullPath} has started no host with AddTypedReplica or AddHotStuffReplica after {DescriptionBound.TotalSeconds:0} s");
+        }
+    }
 
     /// <summary>Has the program carry out a plan, whose paths must be absolute. Returns the plan's report.</summary>
     /// <exception cref="ProblemException">The program failed.</exception>

@@ -167,7 +167,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     private ProblemHttpResult TooLarge() => CommandProblems.Of(
         StatusCodes.Status413PayloadTooLarge,
         nameof(ClientFailure.CommandTooLarge),
-        $"a command has at most {MaxBytes} bytes, including its key and value");
+        $"a command has at most {MaxBytes} bytes, including its key and value; hotstuff epoch draft --command-bytes raises that");
 
     private static IResult OfStore(ReadOnlyMemory<byte> answer) => KeyValueResult.TryRead(answer) switch
     {

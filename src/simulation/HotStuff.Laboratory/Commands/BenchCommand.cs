@@ -179,12 +179,12 @@ internal sealed class BenchCommand : HostCommand
         return spec with
         {
             Operators = arguments.GetValue(_operators),
-            Limits = limits with
+            Limits = LimitOptions.WithCommandsThatFit(limits with
             {
                 MaxBlockBytes = arguments.GetValue(_blockBytes) ?? limits.MaxBlockBytes,
                 // Otherwise fewer commands would be in flight than the options ask for.
                 ClientWindow = Math.Max(limits.ClientWindow, load.MaxInFlightOf(0)),
-            },
+            }),
             DelayMs = arguments.GetValue(_delay),
             Places = arguments.GetValue(_places) is { } places ? Places.Load(places) : [],
             Signers = arguments.GetValue(_signers),

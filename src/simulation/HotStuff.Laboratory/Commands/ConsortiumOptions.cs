@@ -28,7 +28,7 @@ internal sealed class ConsortiumOptions(ClusterOptions cluster)
 
     public Task FoundAsync(ClusterDirectory directory, ParseResult arguments, CancellationToken cancellationToken)
     {
-        var (names, spec, limits) = (ReadOwners(arguments), cluster.Read(arguments), cluster.Chain.Limits);
+        var (names, spec) = (ReadOwners(arguments), cluster.Read(arguments));
         var allowed = names.Length > LocalFounding.MaxOwners
             ? $"at most {LocalFounding.MaxOwners}"
             : GenesisRules.AllowedInsteadOf(spec.Protocol, names.Length);
@@ -39,10 +39,7 @@ internal sealed class ConsortiumOptions(ClusterOptions cluster)
 
         var program = new ServiceProgram(arguments.GetRequiredValue(Program)!);
         CommonOptions.MakeDirectory("--dir", directory.Root);
-        var founding = new LocalFounding(program, spec, terms => limits.ForOwners(arguments, limits.ForService(arguments, terms)))
-        {
-            IsPlainHttp = arguments.GetValue(PlainHttp),
-        };
+        var founding = new LocalFounding(program, spec) { IsPlainHttp = arguments.GetValue(PlainHttp) };
         return founding.FoundAsync(directory, names, cancellationToken);
     }
 }

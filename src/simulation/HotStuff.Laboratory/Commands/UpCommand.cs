@@ -21,6 +21,7 @@ internal sealed class UpCommand : HostCommand
         Add(_directory, _consortium.Program, _consortium.Owners, _consortium.PlainHttp);
         _cluster.AddTo(this);
         Options.Add(_machine);
+        Options.Add(_cluster.Chain.Limits.CommandBytes);
         Options.Add(_cluster.Chain.Limits.Authorities);
         Add(OptionGroup.Advanced, _epoch);
     }
@@ -73,9 +74,10 @@ internal sealed class UpCommand : HostCommand
         if (Array.Find<Option>([_consortium.Owners, _consortium.PlainHttp], arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} is only for --program");
         CommonOptions.MakeDirectory(_directory.Name, directory.Root);
+        var machine = arguments.GetValue(_machine) ?? BuiltInMachines.KeyValue;
         using var cluster = directory.HasCluster
             ? new LastingCluster(directory, Reopen(directory, arguments, directory.ConfigFile))
-            : LastingCluster.Create(directory, _cluster.Read(arguments) with { Machine = arguments.GetValue(_machine) });
+            : LastingCluster.Create(directory, _cluster.Read(arguments) with { Machine = machine });
         cluster.EpochFile = arguments.GetValue(_epoch);
         // The replicas share this machine's CPUs.
         var bound = TimeSpan.FromSeconds(15 * Math.Max(4, cluster.Genesis.Committee.Size));
@@ -138,6 +140,12 @@ internal sealed class UpCommand : HostCommand
         Refuse(_cluster.BasePort, arguments.GetValue(_cluster.BasePort), (int?)genesis.Validators[0].Address.Ports.Ops);
         if (arguments.GetValue(_machine) is { } machine)
             Refuse(_machine, machine, directory.NodeSettings(default).Machine ?? BuiltInMachines.KeyValue);
+        if (arguments.GivenValue(chain.Limits.CommandBytes) is { } bytes && bytes != genesis.Limits.MaxCommandBytes)
+        {
+            throw ProblemException.Usage($"the cluster in {directory.Root} was founded with commands of {genesis.Limits.MaxCommandBytes} "
+                + $"bytes; use hotstuff epoch draft {chain.Limits.CommandBytes.Name} {bytes}, or start over with another --dir");
+        }
+
         foreach (var option in (Option[])[_cluster.Durability, _cluster.State, _cluster.Timeout, chain.Limits.Authorities])
         {
             if (arguments.IsGiven(option))

@@ -10,8 +10,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Takes the steps of <c>member create</c>, <c>assemble</c>, <c>check</c> and <c>provision</c> for all owners.</summary>
 /// <param name="program">The program that each owner runs.</param>
 /// <param name="spec">The chain's terms and the nodes' settings.</param>
-/// <param name="withQuotas">Adds the default quotas to limits that have the authorities and the state machine.</param>
-internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Func<ProtocolLimits, ProtocolLimits> withQuotas)
+internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec)
 {
     /// <summary>Keeps the default consensus ports below the web ports.</summary>
     public const int MaxOwners = 40;
@@ -21,8 +20,6 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
 
     private const string Chain = "local";
     private const int DefaultWebPort = 5100;
-
-    private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
 
     public bool IsPlainHttp { get; init; }
 
@@ -37,8 +34,8 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
             PortProbe.RequireFree(spec.Ports.Of(i) with { Ops = WebPort(i) }, name, firstUse: "web API");
         }
 
+        var machine = await program.DescribeAsync(spec.Ports, cancellationToken);
         using var scratch = ScratchDirectory.In(directory.Root);
-        var machine = await DescribeAsync(scratch.PathOf("trial.json"), cancellationToken);
         OwnerFolder[] folders = [.. names.Select(name => new OwnerFolder(PrivateFiles.CreateDirectory(scratch.PathOf(name))))];
         MemberKey[] keys = [.. folders.Select(CreateMember)];
         var genesisFile = scratch.PathOf("genesis.json");
@@ -60,24 +57,6 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
     // Owners have no management cluster, so its ports are free.
     private int WebPort(int replica) => (spec.BasePort ?? DefaultWebPort) + replica;
 
-    private async Task<MachineDescription> DescribeAsync(string genesisFile, CancellationToken cancellationToken)
-    {
-        // A program may resolve its client before it starts its host, which takes some genesis file.
-        KeyGenerator.Create(Chain, replicas: 1, address: spec.Ports.Local).Genesis.Save(genesisFile);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(DescriptionBound);
-        try
-        {
-            return DescriptionPlan.Read(await program.RunAsync(new DescriptionPlan(genesisFile), timeout.Token));
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new ProblemException(
-                $"{program.FullPath} has started no host with AddTypedReplica or AddHotStuffReplica "
-                + $"after {DescriptionBound.TotalSeconds:0} s");
-        }
-    }
-
     private MemberKey CreateMember(OwnerFolder folder, int replica)
     {
         using var authority = ClientKey.Create(folder.PathOf(MemberCreateCommand.AuthorityFile));
@@ -94,7 +73,7 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec, Fu
             Authorities = new ClientAuthorities(members.Select(member => member.Authority!)),
             StateMachine = machine.Name,
         };
-        return ChainOffer.Assemble(source, members, Chain, spec.Protocol, spec.Leaders, withQuotas(limits), machine.LatestVersion);
+        return ChainOffer.Assemble(source, members, Chain, spec.Protocol, spec.Leaders, limits.WithDefaultQuotas(), machine.LatestVersion);
     }
 
     private void Provision(OwnerFolder folder, MemberKey key, Genesis genesis, Validator seat)

@@ -18,12 +18,13 @@ internal sealed record ChangedSetting(string Name, string Value, string Default)
     public static IEnumerable<ChangedSetting> OfChain(Genesis genesis)
     {
         var chain = ChainOptions.Default;
+        var quotas = (chain.Limits with { Authorities = genesis.Limits.Authorities }).WithDefaultQuotas();
         var defaults = PlainTerms.Of(genesis.Terms with
         {
             Protocol = chain.Protocol,
             Leaders = chain.Election,
             Signatures = chain.Signatures,
-            Limits = chain.Limits,
+            Limits = quotas with { Authorities = null },
         });
         return from term in PlainTerms.Of(genesis.Terms).Except(defaults)
                where term.Key is not ("clients.authorities" or "quorum") && !term.Key.StartsWith("owners.", StringComparison.Ordinal)

@@ -294,7 +294,7 @@ public abstract class ListenerTests(bool isSigned)
         return what switch
         {
             "empty frame" => [0, 0, 0, 0],
-            "oversized frame" => Submit(new byte[options.MaxSegmentBytes + 1000]),
+            "oversized frame" => Submit(new byte[Math.Max(options.MaxSegmentBytes, options.CurrentLimits.MaxCommandBytes) + 1000]),
             "largest length" => [0xff, 0xff, 0xff, 0xff, (byte)FrameType.Submit],
             "unknown type" => [0, 0, 0, 1, 200],
             "a replica's type" => RawClient.Encode(FrameType.Welcome, new Welcome { Replica = 1 }),

@@ -16,7 +16,7 @@ internal sealed class TestNodes : IAsyncDisposable
     {
         _ports = PortPlan.From(FreePorts.BasePort(2 * replicas));
         (Genesis, var keys) = signedCommands
-            ? KeyGenerator.Create("nodes", replicas, new() { Limits = limits ?? Limits, Signatures = signatures }, _ports.Local)
+            ? KeyGenerator.Create("nodes", replicas, new() { Limits = limits ?? Limits, Signatures = signatures, HasExactQuotas = limits is not null }, _ports.Local)
             : UnsignedChain.Generate("nodes", replicas, limits ?? Limits, _ports.Local);
         _keys = [.. keys];
         Directory = System.IO.Directory.CreateTempSubdirectory("hotstuff-nodes-").FullName;

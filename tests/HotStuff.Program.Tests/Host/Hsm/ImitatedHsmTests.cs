@@ -80,7 +80,7 @@ public sealed class ImitatedHsmTests : IDisposable
             _hsm.GenerateKey(Pin, name, id: name);
 
         await FailsAsync($"{Adopt} share", 2, "the authority needs its own");
-        await RunAsync($"{Adopt} authority", "member assemble alpha.member.json --chain ledger", "member check genesis.json");
+        await RunAsync($"{Adopt} authority", "member assemble alpha.member.json --chain ledger --machine kv", "member check genesis.json");
 
         _hsm.WritePin("device", "9999");
         await FailsAsync("client-key other.key --hsm device", 1, "CKR_USER_TYPE_INVALID; no further login is attempted");
@@ -116,7 +116,7 @@ public sealed class ImitatedHsmTests : IDisposable
         await RunAsync(
             $"member create alpha --host 127.0.0.1 --base-port {FreePorts.BasePort()} --hsm device --hsm-keys identity,share "
                 + "--authority --authority-hsm-key authority",
-            "member assemble alpha.member.json --chain ledger",
+            "member assemble alpha.member.json --chain ledger --machine kv",
             "member check genesis.json");
         using var signer = _hsm.Start(SignerLine);
         using var node = _hsm.Start("node --signer unix:signer.sock --data data");
@@ -149,7 +149,7 @@ public sealed class ImitatedHsmTests : IDisposable
 
     private int Calls(string name) => File.ReadLines(_directory.File("calls")).Count(line => line == name);
 
-    private Task FoundAsync() => RunAsync(Create, "member assemble alpha.member.json --chain ledger --open", "member check genesis.json");
+    private Task FoundAsync() => RunAsync(Create, "member assemble alpha.member.json --chain ledger --machine kv --open", "member check genesis.json");
 
     private async Task RunAsync(params string[] lines)
     {

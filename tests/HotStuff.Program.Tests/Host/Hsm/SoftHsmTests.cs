@@ -31,7 +31,7 @@ public sealed class SoftHsmTests : IDisposable
         await FailsAsync($"{Create} --signatures bls", 2, "PKCS#11 has no BLS");
         _hsm.CreateToken("vault", "2222");
 
-        await RunAsync(Create, "member assemble alpha.member.json --chain ledger", "member check genesis.json");
+        await RunAsync(Create, "member assemble alpha.member.json --chain ledger --machine kv", "member check genesis.json");
         await FailsAsync(Provision, 2, "--signers is missing");
         await RunAsync($"{Provision} --signers", "renew production --authority authority.key", "client-key backup.key --hsm vault");
         var client = Json("production/operator/client.key")["publicKey"];
@@ -103,7 +103,7 @@ public sealed class SoftHsmTests : IDisposable
     {
         await RunAsync(
             "member create alpha --host alpha.example --hsm replica",
-            "member assemble alpha.member.json --chain ledger --open",
+            "member assemble alpha.member.json --chain ledger --machine kv --open",
             "member check genesis.json");
         _hsm.WritePin("replica", "9999");
         using (var first = _hsm.Start(SignerLine))

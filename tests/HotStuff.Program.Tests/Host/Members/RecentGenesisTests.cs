@@ -17,7 +17,7 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        (await InProcess.RunAsync("provision", "--hosts", "127.0.0.1", "--days", "1", "--program", "/opt/shop/Shop", "--out", In("production"))).Succeeded();
+        (await InProcess.RunAsync("provision", "--hosts", "127.0.0.1", "--days", "1", "--program", "/opt/shop/Shop", "--machine=shop", "--state-machine-version=1", "--out", In("production"))).Succeeded();
         using var successor = ClientKey.Create(In("new.key"));
         var genesis = Genesis.Load(In(Recent));
         _epochs = EpochChain.Of(genesis);
@@ -145,5 +145,5 @@ public sealed class RecentGenesisTests : IAsyncLifetime, IDisposable
         "--rights", "read", "--until", "2999-01-01", "--genesis", In(Recent), "--out", In("alice.grant"));
 
     private Task<ProcessResult> ProvisionAsync(string epoch, params string[] options) => InProcess.RunAsync(
-        ["provision", "--genesis", In(Recent), "--epoch", In(epoch), "--key", In(ReplicaKey), "--out", In("own"), .. options]);
+        ["provision", "--genesis", In(Recent), "--epoch", In(epoch), "--key", In(ReplicaKey), "--program", "/app/Shop", "--out", In("own"), .. options]);
 }

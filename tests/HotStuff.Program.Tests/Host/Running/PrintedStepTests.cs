@@ -78,7 +78,30 @@ public sealed class PrintedStepTests
         echo 'not read' > genesis.json
         hotstuff kv put a 1
         hotstuff backup monday.backup
-        fails 'does not understand' hotstuff inspect monday.backup --genesis local/genesis.json --machine events --export rows
+        fails "state machine is 'kv'" hotstuff inspect monday.backup --genesis local/genesis.json --machine events --export rows
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task The_draft_that_status_prints_brings_an_older_chain_up_to_date() => RunAsync("""
+        key() { hotstuff client-key "$1" | sed -n 's/^public key: //p'; }
+        hotstuff keygen --replicas 1 --typed-format 2 --authorities "$(key a.key),$(key b.key)" --base-port $PORT --out 'my chain'
+        hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
+        started
+        says '--response-quota 64GiB --storage-quota 2GiB --history-quota 8GiB' hotstuff status --genesis 'my chain/genesis.json'
+        eval "$(step 'hotstuff epoch draft.*')"
+        hotstuff epoch approve epoch-1.json --key 'my chain/replica-0.key' --yes
+        hotstuff epoch submit epoch-1.json --genesis 'my chain/genesis.json'
+        says Healthy hotstuff status --genesis 'my chain/genesis.json'
+        test "$(step draft)" = false
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_local_cluster_can_have_larger_commands_than_its_blocks_would_hold() => RunAsync("""
+        trap 'hotstuff down' EXIT
+        hotstuff up --replicas 1 --base-port $PORT --command-bytes 1MiB
+        head -c 1000000 /dev/zero | hotstuff kv put large -
+        fails 'epoch draft --command-bytes' hotstuff up --command-bytes 2MiB
+        eval "$(step 'hotstuff epoch draft [^,]*')"
         """);
 
     // The stand-ins keep the remote machine in a folder. InstallScriptTests runs the script that they only parse.

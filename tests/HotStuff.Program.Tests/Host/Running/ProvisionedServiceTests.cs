@@ -40,7 +40,7 @@ public sealed class ProvisionedServiceTests : IDisposable
     [InlineData("5010", "--base-port", "4700")]
     public async Task A_program_gets_a_web_port_that_its_replica_does_not_use(string port, params string[] options)
     {
-        var program = Assert.Single(await ProvisionAsync(["--program", "/app/Shop", .. options]));
+        var program = Assert.Single(await ProvisionAsync(["--program", "/app/Shop", "--machine=shop", "--state-machine-version=1", .. options]));
 
         Assert.Equal(port, Assert.Single(program.Env, one => one.Name == "ASPNETCORE_HTTP_PORTS").Value);
     }

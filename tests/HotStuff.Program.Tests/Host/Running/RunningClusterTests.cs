@@ -138,9 +138,9 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_command_that_is_too_long_fails_with_one_line_and_the_cluster_continues()
     {
-        var result = await cluster.RunAsync("kv", "put", "long", new string('x', 70_000));
+        var result = await cluster.RunAsync("kv", "put", "long", new string('x', 300_000));
 
-        Assert.Equal("hotstuff: a command has 70006 bytes; allowed: 65536, including key and value", result.FailedWith(2));
+        Assert.Equal("hotstuff: with its key and value, a command has 300006 bytes; allowed: 262144, which --command-bytes of hotstuff up or hotstuff epoch draft raises", result.FailedWith(2));
         Assert.Equal("hotstuff: the key has no value", (await cluster.RunAsync("kv", "get", "long")).FailedWith(1));
     }
 

@@ -131,7 +131,7 @@ public sealed class InvoiceConsortiumTests : IDisposable
         await AllAsync(member => member.RunAsync(
             "member", "create", member.Name, "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}"));
         var files = _members.Select(member => member.PathOf($"{member.Name}.member.json"));
-        await Alpha.RunAsync(["member", "assemble", .. files, "--chain", "invoices", "--machine", "invoices"]);
+        await Alpha.RunAsync(["member", "assemble", .. files, "--chain", "invoices", "--machine", "invoices", "--state-machine-version", "1"]);
         foreach (var member in _members[1..])
             File.Copy(Alpha.PathOf("genesis.json"), member.PathOf("genesis.json"));
         await AllAsync(async member =>

@@ -83,7 +83,7 @@ internal sealed class EpochDraftCommand : HostCommand
         "hotstuff epoch draft --genesis genesis.json --state-machine-version 2",
         "hotstuff epoch draft --genesis genesis.json --replace 3 --hosts e.example --distributed",
         "hotstuff epoch draft --genesis genesis.json --refresh",
-        "hotstuff epoch draft --genesis genesis.json --command-bytes 256KiB",
+        "hotstuff epoch draft --genesis genesis.json --command-bytes 1MiB",
     ];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)

@@ -24,13 +24,16 @@ internal sealed class MemberAssembleCommand : HostCommand
     {
         Arguments.Add(_files);
         _chain.Required = true;
-        Add([_chain, _open, _out, _terms.Protocol, _terms.Leaders, _terms.Version, .. _terms.Limits.All]);
+        Add([_chain, _open, _out, _terms.Protocol, _terms.Leaders, _terms.Program, _terms.Version, .. _terms.Limits.All]);
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain shared --machine kv"];
+    [
+        "hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain shop --program Shop.dll",
+        "hotstuff member assemble alpha.member.json beta.member.json gamma.member.json delta.member.json --chain shared --machine kv",
+    ];
 
-    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var file = arguments.GetRequiredValue(_out);
         if (Path.Exists(file))
@@ -43,9 +46,10 @@ internal sealed class MemberAssembleCommand : HostCommand
                 + "all members must create their files with the same --signatures");
         }
 
-        var terms = _terms.Read(arguments);
-        var limits = WithAuthorities(arguments, _terms.Limits.ForService(arguments, terms.Limits), members);
-        limits = _terms.Limits.ForOwners(arguments, limits);
+        var terms = await _terms.ReadAsync(arguments, arguments.GetValue(_terms.Program), cancellationToken);
+        if (terms.Limits is { StateMachine: null, Format.MayNameStateMachine: true })
+            throw ProblemException.Usage("--program is missing; pass the path of your service's program, or --machine with kv or events");
+        var limits = _terms.Limits.WithQuotas(arguments, WithAuthorities(arguments, terms.Limits, members));
         var offer = ChainOffer.Assemble(
             file, members, arguments.GetRequiredValue(_chain)!, terms.Protocol, terms.Election, limits, terms.StateMachineVersion);
         ConfigurationFile.Replace(file, offer.ToBytes());
@@ -54,7 +58,7 @@ internal sealed class MemberAssembleCommand : HostCommand
         Console.Out.WriteLine(KeygenCommand.Resilience(Committee.Of(terms.Protocol, members.Length)));
         var ceremony = offer.NeedsCeremony ? " --exchange DIR --wait 600" : "";
         Console.Out.WriteLine($"next, for each member:\n  hotstuff member check {Shell.Word(Path.GetFileName(file))}{ceremony}");
-        return Task.FromResult(ExitCode.Ok);
+        return ExitCode.Ok;
     }
 
     private ProtocolLimits WithAuthorities(ParseResult arguments, ProtocolLimits limits, Member[] members)

@@ -64,7 +64,7 @@ internal sealed class ProvisionCommand : HostCommand
         _terms.Version,
     ];
 
-    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var directory = arguments.GetRequiredValue(_out).TrimEnd('/');
         if (directory.Length == 0)
@@ -82,6 +82,8 @@ internal sealed class ProvisionCommand : HostCommand
         if (own is not null && OfNewChain.Prepend(_hosts).FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --genesis, which already defines the chain");
 
+        var terms = own is null ? await _terms.ReadAsync(arguments, ProgramOf(arguments), cancellationToken) : null;
+
         // The directory gets its final name only when it is complete.
         using var scratch = ScratchDirectory.In(Path.GetDirectoryName(Path.GetFullPath(directory))!);
         var unfinished = PrivateFiles.CreateDirectory(scratch.PathOf("files"));
@@ -89,7 +91,7 @@ internal sealed class ProvisionCommand : HostCommand
         using var authority = own is not null ? own.LoadAuthority()
             : arguments.GetValue(_open) ? null
             : ClientKey.Create(Path.Combine(desk, MemberCreateCommand.AuthorityFile));
-        var deployment = own is null ? NewCluster(arguments, desk, authority) : OneReplica(arguments, desk, own);
+        var deployment = own is null ? NewCluster(arguments, terms!, desk, authority) : OneReplica(arguments, desk, own);
         deployment.Write(unfinished, authority);
         Directory.Move(unfinished, directory);
         if (own is null)
@@ -98,12 +100,12 @@ internal sealed class ProvisionCommand : HostCommand
             ReportReplica(directory, own);
         deployment.Report(directory, hasGrants: authority is not null);
 
-        return Task.FromResult(ExitCode.Ok);
+        return ExitCode.Ok;
     }
 
-    private Deployment NewCluster(ParseResult arguments, string desk, ClientKey? authority)
+    private Deployment NewCluster(ParseResult arguments, ChainOptions terms, string desk, ClientKey? authority)
     {
-        var (genesis, keys) = Generate(arguments, authority);
+        var (genesis, keys) = Generate(arguments, terms, authority);
         genesis.Save(Path.Combine(desk, "genesis.json"));
         var machines = genesis.Validators.Select(validator => MachineOf(arguments, genesis, validator, own: null));
         return new Deployment(genesis, [.. machines.Zip(keys)], arguments.GetValue(_days), arguments.GetValue(_kubernetes));
@@ -152,17 +154,18 @@ internal sealed class ProvisionCommand : HostCommand
         };
     }
 
-    private (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(ParseResult arguments, ClientKey? authority)
+    private (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(ParseResult arguments, ChainOptions terms, ClientKey? authority)
     {
         var hosts = arguments.GetRequiredValue(_hosts)!;
         var replicas = HostNames.Split(hosts).Length;
         var addressOf = CommonOptions.AddressesOf(hosts, arguments.GetValue(_basePort), replicas);
         CheckHosts([.. Enumerable.Range(0, replicas).Select(i => addressOf(i).Host)], arguments.GetValue(_kubernetes));
-        var terms = _terms.Read(arguments);
         if (GenesisRules.AllowedInsteadOf(terms.Protocol, replicas) is { } allowed)
             throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
-        var limits = arguments.IsGiven(_program) ? _terms.Limits.ForService(arguments, terms.Limits) : terms.Limits;
+        var limits = terms.Limits;
+        if (!arguments.IsGiven(_program))
+            limits = limits with { StateMachine = limits.StateMachine ?? BuiltInMachines.KeyValue };
         // In an older format, only the nodes' settings name a built-in machine.
         if (!limits.Format.MayNameStateMachine && MachineNames.IsBuiltIn(limits.StateMachine))
             limits = limits with { StateMachine = null };
@@ -180,8 +183,8 @@ internal sealed class ProvisionCommand : HostCommand
             limits = limits.WithOwners([new ListedOwner($"{authority}", name, [$"{authority}"], [.. own])]);
         }
 
-        limits = _terms.Limits.ForOwners(arguments, limits);
-        return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms with { Limits = limits }, addressOf);
+        terms = terms with { Limits = _terms.Limits.WithQuotas(arguments, limits), HasExactQuotas = true };
+        return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addressOf);
     }
 
     private void CheckHosts(string[] hosts, bool areServices)
