@@ -75,7 +75,7 @@ internal sealed class Inspector
         var (below, names) = (paging.Number ?? long.MaxValue, Names());
         return paging.Take(
             _refusals.NewestFirst().Where(refused => refused.Number < below && (caller is null || IsOf(caller, refused, names))),
-            refused => refused.Command.Bytes.Length + (refused.Reason.Detail?.Length ?? 0),
+            refused => refused.Command.Bytes.Length + (refused.Reason.Detail?.Length ?? 0) + (refused.User?.Length ?? 0),
             refused => Paging.CursorAt(refused.Number),
             refused => WithMember(Describe(refused), names));
     }
@@ -174,6 +174,7 @@ internal sealed class Inspector
             Session = context.Client,
             Authority = context.Grant?.Owner,
             Caller = context.Grant?.Name,
+            User = Machine.UserOf(command),
         });
 
     private JsonObject Describe(RefusedRequest refused) => WithCommand(
@@ -183,6 +184,8 @@ internal sealed class Inspector
             ["height"] = refused.Height.Number,
             ["kind"] = refused.Kind,
             ["caller"] = refused.Caller,
+            ["user"] = refused.User,
+            ["requestId"] = refused.Session is null ? null : Machine.RequestIdOf(refused.Command.Bytes),
             ["authority"] = refused.Authority,
             ["session"] = refused.Session?.ToHex(),
             ["client"] = refused.Session?.ToString(),

@@ -87,6 +87,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The identifier that all retries of a command share, if it has one.</summary>
     public virtual string? RequestIdOf(ReadOnlySpan<byte> command) => null;
 
+    /// <summary>The end user whom an untrusted command or query names, if any.</summary>
+    public virtual string? UserOf(ReadOnlySpan<byte> request) => null;
+
     /// <summary>The refusal that a result reports, or null. It is called for every result, so it must be quick.</summary>
     public virtual RefusalReason? RefusalIn(ReadOnlySpan<byte> result) => null;
 

@@ -32,6 +32,9 @@ internal sealed record RefusedRequest(string Kind, Height Height, DateTimeOffset
 
     /// <summary>The name in the caller's grant.</summary>
     public string? Caller { get; init; }
+
+    /// <summary>The end user whom the request names. It often comes after the part that <see cref="Command"/> keeps.</summary>
+    public string? User { get; init; }
 }
 
 /// <summary>The recent refusals that one replica has seen. They are not replicated. Not thread-safe.</summary>

@@ -1,3 +1,6 @@
+using System.Reflection;
+using System.Text.Json;
+
 namespace HotStuff.Typed;
 
 /// <summary>Explains to an operator why a typed request did not succeed.</summary>
@@ -26,6 +29,31 @@ internal static class TypedRefusals
             // The other kinds tell subscribers where the change feed is.
             _ => null,
         };
+    }
+
+    /// <summary>The <see cref="IUserRequest.User"/> in untrusted JSON. It runs no code of the service.</summary>
+    public static string? UserIn(ReadOnlySpan<byte> json, Type request)
+    {
+        if (!request.IsAssignableTo(typeof(IUserRequest)) || RecordTypes.MembersOf(request, TypedJson.Latest)
+            .FirstOrDefault(member => member.AttributeProvider is MemberInfo { Name: nameof(IUserRequest.User) }) is not { } user)
+        {
+            return null;
+        }
+
+        try
+        {
+            for (var reader = new Utf8JsonReader(json); reader.Read();)
+            {
+                if (reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 } && reader.ValueTextEquals(user.Name))
+                    return reader.Read() && reader.GetString() is { } name ? RefusalReason.Bounded(name) : null;
+            }
+        }
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        {
+            // The request is malformed, which may be why it was refused.
+        }
+
+        return null;
     }
 
     private static RefusalReason Refused(ReadOnlySpan<byte> text) => text.IndexOf((byte)'\n') is >= 0 and var end

@@ -140,6 +140,12 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
     public override string? RequestIdOf(ReadOnlySpan<byte> command) =>
         Envelope.Read(command) is { IsCommand: true } request ? Convert.ToHexStringLower(request.Id) : null;
 
+    public override string? UserOf(ReadOnlySpan<byte> request) =>
+        Envelope.Read(request) is { Kind: RequestKind.Command or RequestKind.NamedCommand or RequestKind.Query } read
+        && machine.Declarations.Find(Envelope.NameOf(read.Body), isQuery: !read.IsCommand, TypedJson.Latest) is { } handler
+            ? TypedRefusals.UserIn(Envelope.JsonOf(read.Body), handler.Request)
+            : null;
+
     public override RefusalReason? RefusalIn(ReadOnlySpan<byte> result) =>
         TypedRefusals.In(result, WasRepeated ? null : machine.Failures.OfLastRequest);
 

@@ -34,6 +34,28 @@ public sealed class InspectionTests
         Assert.Equal([("row", 0L), ("rows", 5L), ("rows!", 0L)], views.Tables().Select(table => (table.Name, table.Rows!.Value)));
     }
 
+    [Fact]
+    public void A_refusal_has_its_user_and_request_identifier_however_long_its_command_is()
+    {
+        var machine = new Post.Parcels();
+        var inspector = new Inspector(machine, hasAuthorities: false);
+        var parcel = $$"""{"items":[],"note":"fragile{{new string('!', 3000)}}"}""";
+        string[] commands =
+        [
+            $$"""{"parcel":{{parcel}},"papers":{"user":"bob"},"user":"ann"}""", $$"""{"parcel":{{parcel}}}""", """{"user":7}""", """{"a":[""",
+        ];
+
+        foreach (var (index, json) in commands.Index())
+        {
+            var command = Machines.Command(index, "Ship", json, isNamed: true);
+            inspector.NoteResult(default, command, machine.Run(command));
+        }
+
+        Assert.Equal(
+            ["ann 00000000", " 01000000", " 02000000", " 03000000"],
+            inspector.Refusals(caller: null, All).Items.Reverse().Select(one => $"{one["user"]} {((string)one["requestId"]!)[24..]}"));
+    }
+
     [Theory]
     [InlineData("lots", "1", null, "the table is 'lots'; allowed: rows!, rows, row")]
     [InlineData("rows", "one", null, "the key is 'one'; allowed in the table rows: (item1: Int64, item2: Guid)")]
