@@ -93,7 +93,7 @@ public sealed class ChainPoller(IHotStuffClient client)
     /// <summary>A height that an honest replica has reached. Unlike that of a query, faulty replicas cannot keep it low.</summary>
     internal static async Task<Height> RecentHeightAsync(IHotStuffClient client, CancellationToken cancellation)
     {
-        var replicas = await (ClientCapabilities.Of(client).StatusOfQuorum(StatusBound, cancellation)
+        var replicas = await (ClientCapabilities.Of(client).StatusOfQuorum?.Invoke(StatusBound, cancellation)
             ?? client.StatusAsync(includeDigest: false, StatusBound, cancellation));
         return replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
     }

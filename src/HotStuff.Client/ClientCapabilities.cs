@@ -28,6 +28,9 @@ public sealed class ClientCapabilities
     /// <summary>The limits of the latest known epoch; null if unknown. The chain's typed format may already be higher.</summary>
     internal Func<ProtocolLimits?> Limits { get; init; } = () => null;
 
+    /// <summary>The latest known epoch.</summary>
+    internal Func<Epoch> Epoch { get; init; } = () => default;
+
     internal SignedSessions Sessions => SignedSessions.Of(Limits());
 
     /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>
@@ -37,8 +40,8 @@ public sealed class ClientCapabilities
     internal Func<byte[], Height, Subscription?> TrySubscribe { get; init; } = (_, _) => null;
 
     /// <inheritdoc cref="QuerySender.StatusOfQuorumAsync"/>
-    /// <remarks>The function returns null if only <see cref="IHotStuffClient.StatusAsync"/> can tell.</remarks>
-    internal Func<TimeSpan, CancellationToken, Task<IReadOnlyList<NodeStatus?>>?> StatusOfQuorum { get; init; } = (_, _) => null;
+    /// <remarks>Null if only <see cref="IHotStuffClient.StatusAsync"/> can tell.</remarks>
+    internal Func<TimeSpan, CancellationToken, Task<IReadOnlyList<NodeStatus?>>>? StatusOfQuorum { get; init; }
 
     /// <summary>The last exception of the rules, if they run in this process.</summary>
     internal Func<Exception?> LastFailure { get; init; } = () => null;

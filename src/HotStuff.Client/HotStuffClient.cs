@@ -42,6 +42,7 @@ public sealed class HotStuffClient : IHotStuffClient
     {
         Runtime = _connection.Runtime,
         Limits = () => _connection.Epochs.Latest.Limits,
+        Epoch = () => _connection.Epochs.Latest.Epoch,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
         StatusOfQuorum = (timeout, cancellation) =>

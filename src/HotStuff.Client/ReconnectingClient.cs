@@ -39,9 +39,11 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     {
         Runtime = options.Runtime,
         Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
+        Epoch = () => _client?.Capabilities.Epoch() ?? default,
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
-        StatusOfQuorum = (timeout, cancellation) => _client?.Capabilities.StatusOfQuorum(timeout, cancellation),
+        StatusOfQuorum = (timeout, cancellation) =>
+            UseAsync(client => client.Capabilities.StatusOfQuorum!(timeout, cancellation), cancellation),
     };
 
     /// <inheritdoc/>

@@ -81,6 +81,18 @@ public static class HotStuffServiceCollectionExtensions
         return services;
     }
 
+    /// <summary>
+    /// Adds a <see cref="TypedClient"/> to a host without a replica that calls <c>MapChanges</c> or <c>MapCopy</c>. Those need the state
+    /// machine's types to write the fields that have their default value.
+    /// </summary>
+    public static IServiceCollection AddTypedClient<TStateMachine>(
+        this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
+        where TStateMachine : TypedStateMachine
+    {
+        services.AddTypedClient(configure).TryAddTransient<TStateMachine>();
+        return services.AddSingleton(provider => FeedJson.Of(provider.GetRequiredService<TStateMachine>()));
+    }
+
     internal static IServiceCollection AddReplica(
         this IServiceCollection services, Type stateMachine, Action<HotStuffReplicaOptions>? configure)
     {
@@ -92,6 +104,7 @@ public static class HotStuffServiceCollectionExtensions
         SupervisedHost.AddIfAsked(services);
         services.Configure(configure ?? (_ => { }));
         services.TryAddTransient(stateMachine);
+        services.TryAddSingleton(provider => FeedJson.Of(provider.GetRequiredService(stateMachine)));
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<ReplicaService>(provider, () => (IStateMachine)provider.GetRequiredService(stateMachine)));
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService>());

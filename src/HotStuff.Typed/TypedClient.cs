@@ -1,8 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
 using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
@@ -15,6 +12,8 @@ public sealed class TypedClient
 {
     internal static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(30);
     internal static readonly TimeSpan MaxPatience = TimeSpan.FromHours(1);
+
+    private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
@@ -105,14 +104,48 @@ public sealed class TypedClient
         }
     }
 
-    /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the number of the last change that the response reflects.</summary>
-    /// <remarks>It is always ordered like a command.</remarks>
-    public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
+    /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the position of the last change that the response reflects.</summary>
+    /// <remarks>It is always ordered like a command, and needs the right to read the change feed.</remarks>
+    public async Task<(TAnswer Answer, ChangePosition LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        var (answer, lastChange, _) = await SubmitQueryAsync(query, withReceipt: false, cancellationToken);
-        return (answer, lastChange);
+        var capabilities = ClientCapabilities.Of(_client);
+        var start = capabilities.Runtime.Time.GetTimestamp();
+        for (var pause = Pauses.First; ; pause = Pauses.After(pause))
+        {
+            var epoch = capabilities.Epoch();
+            var (answer, number, _) = await SubmitQueryAsync(query, withReceipt: false, cancellationToken);
+            try
+            {
+                var position = await FindChangeAsync(number, cancellationToken);
+                // A restore in between would have given the number to another change. It begins an epoch, which a command reveals.
+                await TickAsync(cancellationToken);
+                if (capabilities.Epoch() == epoch)
+                    return (answer, position);
+            }
+            catch (HotStuffException failure) when (capabilities.Runtime.Time.GetElapsedTime(start) < Patience
+                && failure is ChangesGoneException or HotStuffClientException { Reason: ClientFailure.Overloaded })
+            {
+                // The chain was restored, or has begun a migration.
+            }
+
+            await Task.Delay(pause, capabilities.Runtime.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Returns the position of the change that has this number now. Call it once for a subscriber that has stored only a number, and
+    /// only if the chain was not restored since: a restored chain gives its numbers to other changes.
+    /// </summary>
+    /// <exception cref="ChangesGoneException">The replicas no longer keep the change, or the chain has not reached the number.</exception>
+    public async Task<ChangePosition> PositionOfAsync(long number, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        ArgumentOutOfRangeException.ThrowIfNegative(number);
+        // A query sees this client's commands. Without one, replicas that are behind could deny the change.
+        await TickAsync(cancellationToken);
+        return await FindChangeAsync(number, cancellationToken);
     }
 
     /// <summary>Reads like <see cref="ReadAsync"/>, and also returns a receipt for a third party.</summary>
@@ -160,30 +193,31 @@ public sealed class TypedClient
     }
 
     /// <summary>
-    /// Subscribes to the change feed: all changes after a number, in order and without gaps, until canceled. Each change is confirmed by
-    /// f+1 replicas. The subscription survives replica outages.
+    /// Subscribes to the change feed: all changes after a position, in order and without gaps, until canceled. Each change is confirmed
+    /// by f+1 replicas. The subscription survives replica outages.
     /// </summary>
-    /// <param name="after">The last <see cref="Change.Number"/> that the caller has seen; 0 for all changes.</param>
+    /// <param name="position">The last <see cref="Change.Position"/> that the caller has seen; the default value for all changes.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="ChangesGoneException">The subscriber is too far behind, or ahead of the chain.</exception>
-    public IAsyncEnumerable<Change> ChangesAsync(long after = 0, CancellationToken cancellationToken = default)
+    /// <exception cref="ChangesGoneException">The subscriber is too far behind, or has seen another history.</exception>
+    public async IAsyncEnumerable<Change> ChangesAfterAsync(
+        ChangePosition position, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(after);
-        return ChangesAfterAsync(new ChangePosition(after, history: 0), cancellationToken);
+        var reader = ChangeReader.After(_client, position);
+        while (true)
+        {
+            await CallerContext.LeaveAsync();
+            foreach (var change in await reader.NextAsync(cancellationToken))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return change;
+            }
+        }
     }
 
-    /// <summary>
-    /// Subscribes to the change feed like <see cref="ChangesAsync"/>, after a <see cref="Change.Position"/>. Prefer it to a number, which a
-    /// restored chain gives to a different change.
-    /// </summary>
-    /// <exception cref="ChangesGoneException">The subscriber is too far behind, or has seen another history.</exception>
-    public IAsyncEnumerable<Change> ChangesAfterAsync(ChangePosition position, CancellationToken cancellationToken = default) =>
-        FollowAsync(() => ChangeReader.After(_client, position), cancellationToken);
-
-    /// <summary>Subscribes to the change feed like <see cref="ChangesAsync"/>, starting with the block at the given height.</summary>
-    /// <exception cref="ChangesGoneException">The subscriber is too far behind.</exception>
-    public IAsyncEnumerable<Change> ChangesFromAsync(Height height, CancellationToken cancellationToken = default) =>
-        FollowAsync(() => ChangeReader.From(_client, height), cancellationToken);
+    /// <summary>Subscribes like <see cref="ChangesAfterAsync"/>, by default from the first change.</summary>
+    /// <inheritdoc cref="ChangesAfterAsync" path="/exception"/>
+    public IAsyncEnumerable<Change> ChangesAsync(ChangePosition after = default, CancellationToken cancellationToken = default) =>
+        ChangesAfterAsync(after, cancellationToken);
 
     /// <summary>
     /// Keeps a copy of all tables, until canceled: lists their rows, and then follows the changes. It lists them again if the feed cannot
@@ -207,19 +241,20 @@ public sealed class TypedClient
         await _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
     }
 
-    private static async IAsyncEnumerable<Change> FollowAsync(
-        Func<ChangeReader> open, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Looks for a change in a state that includes this client's commands.</summary>
+    private async Task<ChangePosition> FindChangeAsync(long number, CancellationToken cancellation)
     {
-        var reader = open();
-        while (true)
+        if (number == 0)
+            return default;
+        var height = (await _client.QueryAsync(new PageRequest(long.MaxValue, 0, 0).Write(), cancellation)).Height;
+        var reader = ChangeReader.After(_client, new ChangePosition(number - 1, history: 0));
+        do
         {
-            await CallerContext.LeaveAsync();
-            foreach (var change in await reader.NextAsync(cancellation))
-            {
-                cancellation.ThrowIfCancellationRequested();
-                yield return change;
-            }
+            if (await reader.NextUpToAsync(height, cancellation) is [var change, ..])
+                return change.Position;
         }
+        while (reader.HasMore);
+        throw ChangesGoneException.OtherHistory($"the chain has no change {number}");
     }
 
     private async IAsyncEnumerable<CopyUpdate> CopyFromAsync(CopyPosition start, [EnumeratorCancellation] CancellationToken cancellation)
@@ -244,7 +279,7 @@ public sealed class TypedClient
         {
             var bytes = Envelope.Command(
                 isNamed ? RequestKind.NamedCommand : RequestKind.Command,
-                isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : _submitter.Ids.Next(now),
+                isNamed ? Calls.IdOf(request!, command) : _submitter.Ids.Next(now),
                 _submitter.DeadlineAfter(now, Patience),
                 CallOf(command));
             var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
@@ -285,24 +320,6 @@ public sealed class TypedClient
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. CallOf(query)];
 
-    // Format 1 compares the bytes of a retry, so all clients of such a chain must write the same ones. Format 2 accepts either form.
-    private byte[] CallOf(object request)
-    {
-        if (WithUser is not null && request is IUserRequest ofUser)
-            request = WithUser(ofUser);
-        try
-        {
-            var format = ClientCapabilities.Of(_client).Limits()?.TypedFormat;
-            var call = Envelope.Call(request, TypedJson.Latest, format >= 2 ? JsonText.Utf8 : JsonText.Escaped);
-            // A wrapper may hide the format. If the escaped form does not fit, no other client can send it either.
-            return format is null && Envelope.CommandBytes + call.Length > ClientCapabilities.MaxCommandBytesOf(_client)
-                ? Envelope.Call(request, TypedJson.Latest, JsonText.Utf8)
-                : call;
-        }
-        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
-        {
-            // A web API may pass on records with missing values.
-            throw Responses.Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem.Message}", problem);
-        }
-    }
+    private byte[] CallOf(object request) =>
+        Calls.Of(WithUser is not null && request is IUserRequest ofUser ? WithUser(ofUser) : request, _client);
 }

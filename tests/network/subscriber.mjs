@@ -13,7 +13,7 @@ class Subscriber {
   // Every command is one change, so changes have the notary's numbers.
   async start(member) {
     this.#last = Number((await member.executed()).count);
-    this.#stream = await member.open(`/changes?after=${this.#last}`);
+    this.#stream = await member.open(`/changes?afterNumber=${this.#last}`);
     createInterface({ input: this.#stream }).on('error', () => {}).on('line', line => this.#read(line));
     return this;
   }

@@ -1,5 +1,4 @@
 using HotStuff.ClientProtocol;
-using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using HotStuff.Client;
 using HotStuff.Typed;
 using HotStuff.Web;
@@ -8,48 +9,51 @@ namespace HotStuff.Hosting;
 /// <summary>One subscriber's stream of changes.</summary>
 internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool hasPositionEvents)
 {
-    private static readonly byte[] NoEvent = "\n"u8.ToArray();
-    private static readonly byte[] PositionEvent = "event: feed-position\ndata: {}\n\n"u8.ToArray();
-
-    // Some libraries ignore an id without data. Others take each event for a change, and their headers do not tell them apart.
-    private readonly byte[] _afterId = hasPositionEvents ? PositionEvent : NoEvent;
     private readonly IHotStuffClient _client = events.Client;
     private readonly CancellationToken _ended = events.Ended;
 
-    public static Task ServeAsync(HttpContext http, string? parameter, bool hasPositionEvents, StreamLimits limits)
+    public static Task ServeAsync(HttpContext http, string? parameter, long? afterNumber, bool hasPositionEvents, StreamLimits limits)
     {
         var given = EventStream.PositionIn(http, parameter);
         var after = default(ChangePosition);
-        if (given is not null && !ChangePosition.TryParse(given, out after))
+        if (given is null ? afterNumber < 0 : !ChangePosition.TryParse(given, out after))
         {
-            const string Detail = "Last-Event-ID and after must be the position or number of a change, or 0";
+            const string Detail = "Last-Event-ID and after must be the position of a change, or 0. A plain number does not identify the "
+                + "history: unless the chain was restored since, pass it once as afterNumber, and store the positions from then on";
             return CommandProblems.Of(400, "BadNumber", Detail).ExecuteAsync(http);
         }
 
-        return EventStream.ServeAsync(
-            http, limits, events => new ChangeStream(events, limits, hasPositionEvents).RunAsync(given is null ? null : after));
+        return EventStream.ServeAsync(http, limits, events =>
+            new ChangeStream(events, limits, hasPositionEvents).RunAsync(given is null ? null : after, afterNumber));
     }
 
-    private async Task RunAsync(ChangePosition? after)
+    // Some libraries ignore an id without data. Others take each event for a change, and their headers do not tell them apart.
+    private byte[] IdOf(ChangePosition position) =>
+        Encoding.ASCII.GetBytes($"id: {position}\n{(hasPositionEvents ? "event: feed-position\ndata: {}\n" : "")}\n");
+
+    private Task WriteAsync(ReadOnlyMemory<byte> text, EventPage page) => events.WriteAsync(text, hasPositionEvents ? IdOf(page.Last) : []);
+
+    private async Task RunAsync(ChangePosition? after, long? afterNumber)
     {
-        var feed = SharedFeed.Join(_client);
+        var feed = SharedFeed.Join(_client, events.Json);
         try
         {
-            var opening = after is { } position
-                ? limits.Opening.RunAsync(events.Address, () => feed.OpenAfterAsync(position, _ended), _ended)
+            var opening = after is not null || afterNumber is not null
+                ? limits.Opening.RunAsync(events.Address, OpenAfterAsync, _ended)
                 : feed.OpenAtEndAsync(_ended);
             await events.KeepAliveAsync(opening);
             var reader = await opening;
             // A subscriber that has named no position needs one to reconnect with.
-            await (after is null && reader.Position is { } start
-                ? events.WriteAsync(EventPage.IdOf(start, _client), _afterId)
-                : events.WriteAsync(ReadOnlyMemory<byte>.Empty));
+            await events.WriteAsync(after is null && reader.Position is { } start ? IdOf(start) : []);
             await FollowAsync(feed, reader);
         }
         finally
         {
             feed.Leave();
         }
+
+        async Task<ChangeReader> OpenAfterAsync() =>
+            await feed.OpenAfterAsync(after ?? await new TypedClient(_client).PositionOfAsync(afterNumber!.Value, _ended), _ended);
     }
 
     private async Task FollowAsync(SharedFeed feed, ChangeReader own)
@@ -66,7 +70,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
 
             if (page is not null)
             {
-                await events.WriteAsync(page.TextAfter(position!.Value.Number), _afterId);
+                await WriteAsync(page.TextAfter(position!.Value.Number), page);
             }
             else
             {
@@ -86,7 +90,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
     {
         async Task<EventPage> ReadAsync()
         {
-            var read = new EventPage(await own.NextAsync(_ended), _client);
+            var read = new EventPage(await own.NextAsync(_ended), events.Json);
             events.Hold(read.Text.Length);
             return read;
         }
@@ -94,7 +98,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
         var reading = mayWait ? ReadAsync() : limits.CatchingUp.RunAsync(events.Address, ReadAsync, _ended);
         await events.KeepAliveAsync(reading);
         var page = await reading;
-        await events.WriteAsync(page.Text, _afterId);
+        await WriteAsync(page.Text, page);
         events.Release();
         return page;
     }

@@ -24,14 +24,14 @@ internal static class CopyStream
         {
             var reading = reader.NextAsync(events.Ended);
             await events.KeepAliveAsync(reading);
-            var text = EventOf(await reading);
+            var text = EventOf(await reading, events.Json);
             events.Hold(text.Length);
             await events.WriteAsync(text);
             events.Release();
         }
     }
 
-    private static ReadOnlyMemory<byte> EventOf(CopyUpdate update)
+    private static ReadOnlyMemory<byte> EventOf(CopyUpdate update, FeedJson records)
     {
         var text = new ArrayBufferWriter<byte>();
         text.Write("event: update\ndata: "u8);
@@ -43,7 +43,7 @@ internal static class CopyStream
                 json.WriteString("resetReason", update.ResetReason);
             json.WriteBoolean("isConsistent", update.IsConsistent);
             json.WriteString("position", update.Position);
-            EventPage.WriteRows(json, update.Rows);
+            EventPage.WriteRows(json, update.Rows, records);
             json.WriteEndObject();
         }
 

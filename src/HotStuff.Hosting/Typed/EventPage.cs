@@ -1,8 +1,6 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using HotStuff.Client;
 using HotStuff.Typed;
 
 namespace HotStuff.Hosting;
@@ -15,22 +13,19 @@ internal sealed class EventPage
     private readonly byte[] _text;
 
     /// <summary>Formats at least one change.</summary>
-    public EventPage(List<Change> changes, IHotStuffClient client)
+    public EventPage(List<Change> changes, FeedJson records)
     {
         _positions = [.. changes.Select(change => change.Position)];
         _ends = new int[changes.Count];
         var text = new ArrayBufferWriter<byte>();
-        var hasPositions = MayHavePositions(client);
         foreach (var (index, change) in changes.Index())
         {
             Encoding.UTF8.GetBytes($"event: {change.Name}\ndata: ", text);
-            WriteData(change, hasPositions, text);
-            Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\nid: {change.Number}\n\n"), text);
+            WriteData(change, records, text);
+            Encoding.UTF8.GetBytes($"\nid: {change.Position}\n\n", text);
             _ends[index] = text.WrittenCount;
         }
 
-        if (hasPositions)
-            text.Write(IdOf(Last, client));
         _text = text.WrittenSpan.ToArray();
     }
 
@@ -41,11 +36,7 @@ internal sealed class EventPage
     /// <summary>The number of the change before the page.</summary>
     public long After => _positions[0].Number - 1;
 
-    /// <summary>The id with which a subscriber reconnects. Each stream ends this block in its own way.</summary>
-    public static byte[] IdOf(ChangePosition position, IHotStuffClient client) =>
-        Encoding.ASCII.GetBytes($"id: {(MayHavePositions(client) ? position : new ChangePosition(position.Number, history: 0))}\n");
-
-    public static void WriteRows(Utf8JsonWriter json, IReadOnlyList<RowChange> rows)
+    public static void WriteRows(Utf8JsonWriter json, IReadOnlyList<RowChange> rows, FeedJson records)
     {
         json.WriteStartArray("rows");
         foreach (var row in rows)
@@ -54,7 +45,7 @@ internal sealed class EventPage
             json.WriteString("table", row.Table);
             WriteJson(json, "key", row.Key.Span);
             if (!row.IsRemoved)
-                WriteJson(json, "row", row.Row.Span);
+                WriteJson(json, "row", records.RowOf(row));
             json.WriteEndObject();
         }
 
@@ -65,19 +56,16 @@ internal sealed class EventPage
 
     public ReadOnlyMemory<byte> TextAfter(long number) => number == After ? _text : _text.AsMemory(_ends[number - After - 1]);
 
-    // With typed format 1, a browser may reconnect to a host of version 0.2.0, whose status 400 would close the stream permanently.
-    private static bool MayHavePositions(IHotStuffClient client) => ClientCapabilities.Of(client).Limits() is not { TypedFormat: 1 };
-
-    private static void WriteData(Change change, bool hasPosition, IBufferWriter<byte> text)
+    private static void WriteData(Change change, FeedJson records, IBufferWriter<byte> text)
     {
         using var json = new Utf8JsonWriter(text);
         json.WriteStartObject();
         json.WriteNumber("height", change.Height.Number);
         json.WriteString("time", change.Time);
-        WriteJson(json, "command", change.Command.Span);
-        WriteJson(json, "answer", change.Answer.Span);
-        if (hasPosition)
-            json.WriteString("position", change.Position.ToString());
+        WriteJson(json, "command", records.CommandOf(change));
+        WriteJson(json, "answer", records.AnswerOf(change));
+        json.WriteNumber("number", change.Number);
+        json.WriteString("position", change.Position.ToString());
         if (change.Version is { } version)
             json.WriteNumber("version", version);
         if (change.IsFromTimer)
@@ -92,7 +80,7 @@ internal sealed class EventPage
         }
 
         if (change.Rows is { } rows)
-            WriteRows(json, rows);
+            WriteRows(json, rows, records);
         json.WriteEndObject();
     }
 

@@ -28,6 +28,8 @@ internal sealed class EventStream(HttpContext http, StreamLimits limits, Cancell
 
     public IHotStuffClient Client { get; } = http.RequestServices.GetRequiredService<TypedClient>().Client;
 
+    public FeedJson Json { get; } = http.RequestServices.GetService<FeedJson>() ?? FeedJson.Stored;
+
     public CallerAddress Address { get; } = http.Connection.RemoteIpAddress;
 
     public CancellationToken Ended { get; } = end.Token;

@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.AspNetCore.Routing;
@@ -16,10 +17,11 @@ public static class HotStuffWebExtensions
 {
     /// <summary>
     /// Makes all endpoints and controllers of the host read JSON as the replicas do: unknown, missing or null members are rejected, enums
-    /// are names, and times need an offset. Otherwise an old binary would silently drop a new member, and a missing number, such as a
-    /// price, would be read as 0.
+    /// are names, times need an offset, and text must be valid UTF-8. Otherwise an old binary would silently drop a new member, and a
+    /// missing number, such as a price, would be read as 0.
     /// </summary>
     public static IServiceCollection AddStrictJson(this IServiceCollection services) => services
+        .AddTransient<IStartupFilter, StrictBodies>()
         .Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true)
         .ConfigureHttpJsonOptions(options => TypedJson.Align(options.SerializerOptions))
         .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => TypedJson.Align(options.JsonSerializerOptions))
@@ -89,9 +91,9 @@ public static class HotStuffWebExtensions
     }
 
     /// <summary>
-    /// Serves the change feed as server-sent events: <c>id</c> is the number, <c>event</c> the command's name, and <c>data</c> the change
-    /// as JSON. The stream starts after the position or number in the header <c>Last-Event-ID</c> or the parameter <c>after</c>, or else
-    /// with the next change.
+    /// Serves the change feed as server-sent events: <c>id</c> is the position, <c>event</c> the command's name, and <c>data</c> the change
+    /// as JSON. The stream starts after the position in the header <c>Last-Event-ID</c> or the parameter <c>after</c>, or else with the
+    /// next change. The parameter <c>afterNumber</c> starts it as <see cref="TypedClient.PositionOfAsync"/> does.
     /// </summary>
     /// <remarks>The feed exposes all commands and rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
     public static IEndpointConventionBuilder MapChanges(this IEndpointRouteBuilder routes, string pattern)
@@ -101,8 +103,8 @@ public static class HotStuffWebExtensions
         // The host reports a wrong setting when it starts, so none is read before.
         var limits = LimitsOf(
             routes, () => new(options.Value.MaxStreams ?? StreamLimits.DefaultMaxStreams, $"{ClientSection.Name}:MaxStreams"));
-        return routes.MapGet(pattern, (HttpContext http, string? after, bool? positionEvents) =>
-                ChangeStream.ServeAsync(http, after, positionEvents ?? false, limits.Value))
+        return routes.MapGet(pattern, (HttpContext http, string? after, long? afterNumber, bool? positionEvents) =>
+                ChangeStream.ServeAsync(http, after, afterNumber, positionEvents ?? false, limits.Value))
             .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status403Forbidden)

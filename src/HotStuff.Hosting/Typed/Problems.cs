@@ -13,7 +13,7 @@ internal static class Problems
     public static ProblemHttpResult Of(BadHttpRequestException bad)
     {
         // The message of ASP.NET Core for an empty body is advice for the API's developer.
-        var detail = bad.InnerException is JsonException json ? json.Message
+        var detail = bad.InnerException is JsonException json ? Misunderstandings.Describe(json)
             : bad.Message.StartsWith("Implicit body", StringComparison.Ordinal) ? "the request needs a JSON object as its body"
             : bad.Message;
         return CommandProblems.Of(bad.StatusCode, nameof(RefusalKind.NotUnderstood), detail);

@@ -27,6 +27,7 @@ internal sealed class SharedFeed
     private readonly List<EventPage> _pages = [];
     private readonly CancellationTokenSource _unused = new();
     private readonly IHotStuffClient _client;
+    private readonly FeedJson _records;
     private readonly SharedCall<ChangeReader> _findEnd;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isOpen;
@@ -36,9 +37,10 @@ internal sealed class SharedFeed
     private long _bytes;
     private int _streams;
 
-    private SharedFeed(IHotStuffClient client)
+    private SharedFeed(IHotStuffClient client, FeedJson records)
     {
         _client = client;
+        _records = records;
         _findEnd = new SharedCall<ChangeReader>(() => OpenAsync(after: null, _unused.Token));
     }
 
@@ -53,13 +55,13 @@ internal sealed class SharedFeed
     }
 
     /// <summary>Adds a stream, which must call <see cref="Leave"/>.</summary>
-    public static SharedFeed Join(IHotStuffClient client)
+    public static SharedFeed Join(IHotStuffClient client, FeedJson records)
     {
         lock (Joining)
         {
             if (!ByClient.TryGetValue(client, out var feed) || feed._streams == 0 || feed._changed.Task.IsFaulted)
             {
-                feed = new SharedFeed(client);
+                feed = new SharedFeed(client, records);
                 _ = feed.FollowAsync();
                 ByClient.AddOrUpdate(client, feed);
             }
@@ -145,7 +147,7 @@ internal sealed class SharedFeed
             Publish(reader.Position, page: null);
             while (true)
             {
-                var page = new EventPage(await reader.NextAsync(_unused.Token), _client);
+                var page = new EventPage(await reader.NextAsync(_unused.Token), _records);
                 Publish(new ChangePosition(page.After, history: 0), page);
                 if (!reader.HasMore)
                     await Task.Delay(PausePerStream * Volatile.Read(ref _streams), _unused.Token);

@@ -121,12 +121,12 @@ public sealed record ChangeCaller(string Authority, string Name)
 
 /// <summary>
 /// The subscriber cannot continue from its position. Read the state with <see cref="TypedClient.ReadWithNumberAsync"/>, and continue from
-/// the returned change number.
+/// the returned position.
 /// </summary>
 public sealed class ChangesGoneException : HotStuffException
 {
     private ChangesGoneException(string problem)
-        : base($"{problem}: read the state with ReadWithNumberAsync, and continue after its number, or copy the tables with CopyAsync") =>
+        : base($"{problem}: read the state with ReadWithNumberAsync, and continue at its position, or copy the tables with CopyAsync") =>
         Problem = problem;
 
     /// <summary>

@@ -19,25 +19,26 @@ public readonly record struct ChangePosition
     /// <summary>The <see cref="Change.Number"/> of the change.</summary>
     public long Number { get; }
 
-    /// <summary>A digest of the change; 0 matches every history.</summary>
+    /// <summary>A digest of the change. 0 matches every history, so callers get it only for the start of the feed.</summary>
     internal long History { get; }
 
-    /// <summary>Reads the text of a position, or a plain change number.</summary>
-    /// <exception cref="FormatException">The text is neither.</exception>
+    /// <summary>Reads the text of a position.</summary>
+    /// <exception cref="FormatException">The text is not a position. A plain number other than 0 is none.</exception>
     public static ChangePosition Parse(string text) => TryParse(text, out var position)
         ? position
-        : throw new FormatException("A position is the number of a change, optionally followed by a hyphen and 16 hexadecimal digits.");
+        : throw new FormatException(
+            "A position is 0, or the number of a change, a hyphen and 16 hexadecimal digits. "
+            + $"A plain number does not identify the history: convert it once with {nameof(TypedClient.PositionOfAsync)}.");
 
-    /// <summary>Reads the text of a position, or a plain change number; false if the text is neither.</summary>
+    /// <summary>Reads the text of a position; false if it is none.</summary>
     public static bool TryParse(string? text, out ChangePosition position)
     {
-        var parts = (text ?? "").Split('-', 2);
-        var history = 0L;
-        var isValid = long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && (parts is [_] || (number > 0 && parts[1].Length == 16
-                && long.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out history)));
-        position = isValid ? new ChangePosition(number, history) : default;
-        return isValid;
+        position = text?.Split('-') is [var digits, { Length: 16 } digest]
+            && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
+            && long.TryParse(digest, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var history) && history != 0
+            ? new ChangePosition(number, history)
+            : default;
+        return position != default || text == "0";
     }
 
     /// <summary>The text that <see cref="Parse"/> reads.</summary>

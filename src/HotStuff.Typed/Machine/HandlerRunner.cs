@@ -10,8 +10,8 @@ internal sealed class HandlerRunner(
     /// <summary>A response is stored twice: under its request id, and in the journal.</summary>
     public const int MaxResponseBytes = 1024 * 1024;
 
-    // A call and its response share one journal entry.
-    private const int MaxCallBytes = 8 * 1024 * 1024;
+    /// <summary>A call and its response share one journal entry.</summary>
+    public const int MaxCallBytes = 8 * 1024 * 1024;
 
     /// <summary>Null if the active rules do not understand the call.</summary>
     public ParsedRequest? TryParse(ReadOnlySpan<byte> call, bool isQuery)

@@ -33,11 +33,8 @@ internal static class Responses
         throw (answer.IsEmpty ? default : (AnswerKind)answer.Span[0]) switch
         {
             AnswerKind.Refused => Refused(name, text, otherCallMayRun: isNamed && !isStored),
-            AnswerKind.NotUnderstood when text.Length > 0 => Refusal(RefusalKind.NotUnderstood, $"{name} changed nothing: {text}"),
             AnswerKind.NotUnderstood => Refusal(
-                RefusalKind.NotUnderstood,
-                $"the active rules do not understand this {name}: "
-                + "a value is null or unknown, the version in its [Since] is not active yet, or the state machine has no method for it"),
+                RefusalKind.NotUnderstood, $"{name} changed nothing: {(text.Length > 0 ? text : Misunderstandings.Explain(request))}"),
             AnswerKind.Failed when text.Length > 0 => Refusal(RefusalKind.Failed, $"{name} failed: {text}"),
             AnswerKind.Failed => ClientCapabilities.Of(client).LastFailure() is { } cause
                 ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)

@@ -101,10 +101,10 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => client.QueryAsync(balance, Token));
         await CallAsync(type, () => client.TickAsync(Token));
         await CallAsync(type, () => client.GetOwnersAsync(Token));
-        await CallAsync(type, () => FirstOf(client.ChangesAsync(0, Token)));
+        await CallAsync(type, () => FirstOf(client.ChangesAsync(default, Token)));
         await CallAsync(type, () => FirstOf(client.CopyAsync(null, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesAfterAsync(default, Token)));
-        await CallAsync(type, () => FirstOf(client.ChangesFromAsync(Height.Genesis.Next, Token)));
+        await CallAsync(type, () => client.PositionOfAsync(1, Token));
 
         // Each step of an enumeration starts in the caller again.
         var changes = client.ChangesAsync((await client.ReadWithNumberAsync(balance, Token)).LastChange, Token).GetAsyncEnumerator(Token);

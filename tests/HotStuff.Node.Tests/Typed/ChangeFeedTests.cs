@@ -22,12 +22,49 @@ public sealed class ChangeFeedTests
         Assert.Equal(3, (await original.ChangesAfterAsync(position).FirstAsync().Soon()).Number);
     }
 
-    [Fact]
-    public async Task A_number_that_an_idle_chain_has_not_reached_is_rejected()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public async Task A_read_returns_a_position_that_only_its_own_history_continues(int format)
     {
-        var shop = await ShopAsync(changes: 2);
+        var (original, restored) = (await ShopAsync(changes: 2, format), await ShopAsync(changes: 5, format));
 
-        Assert.True((await Assert.ThrowsAsync<ChangesGoneException>(() => shop.ChangesAsync(after: 10).FirstAsync().Soon())).IsOtherHistory);
+        var (_, position) = await original.ReadWithNumberAsync(new Old.Look("tea"));
+        await original.SendAsync(new Old.Stock("jam", 1));
+
+        Assert.Equal(3, (await original.ChangesAsync(position).FirstAsync().Soon()).Number);
+        Assert.True((await Assert.ThrowsAsync<ChangesGoneException>(() => restored.ChangesAsync(position).FirstAsync().Soon())).IsOtherHistory);
+    }
+
+    [Fact]
+    public async Task A_read_is_repeated_if_the_chain_is_restored_before_its_position_is_found()
+    {
+        var (lost, restored) = (await ShopAsync(changes: 2), await ShopAsync(changes: 5));
+        var client = new RestoredAfterFirstCommand(lost.Client, restored.Client);
+
+        var (_, position) = await new TypedClient(client).ReadWithNumberAsync(new Old.Look("tea"));
+
+        Assert.Equal(await restored.PositionOfAsync(5), position);
+    }
+
+    [Fact]
+    public async Task A_stored_number_is_converted_to_its_position_unless_the_chain_has_not_reached_it()
+    {
+        var shop = await ShopAsync(changes: 3);
+
+        Assert.Equal((await shop.ChangesAsync().Skip(1).FirstAsync().Soon()).Position, await shop.PositionOfAsync(2));
+        Assert.Equal(default, await shop.PositionOfAsync(0));
+        foreach (var number in (long[])[4, 10])
+            Assert.True((await Assert.ThrowsAsync<ChangesGoneException>(() => shop.PositionOfAsync(number))).IsOtherHistory);
+    }
+
+    [Fact]
+    public async Task A_plain_number_continues_neither_a_subscriber_nor_a_copy()
+    {
+        var shop = await ShopAsync(changes: 3);
+
+        Assert.Contains("PositionOfAsync", Assert.Throws<FormatException>(() => ChangePosition.Parse("2")).Message, StringComparison.Ordinal);
+        Assert.Throws<FormatException>(() => shop.CopyAsync("2"));
     }
 
     [Theory]
@@ -56,10 +93,12 @@ public sealed class ChangeFeedTests
     [InlineData("0", true)]
     [InlineData("17-5c1f09a7e2b4d633", true)]
     [InlineData("0-5c1f09a7e2b4d633", false)]
+    [InlineData("17", false)]
+    [InlineData("17-0000000000000000", false)]
     [InlineData("17-5c1f", false)]
     [InlineData("-1", false)]
     [InlineData("", false)]
-    public void A_position_is_a_number_with_an_optional_digest(string text, bool isValid)
+    public void A_position_is_0_or_a_number_with_a_digest(string text, bool isValid)
     {
         Assert.Equal(isValid, ChangePosition.TryParse(text, out var position));
         Assert.Equal(isValid ? text : "0", position.ToString());
@@ -144,5 +183,17 @@ public sealed class ChangeFeedTests
         for (var i = 0; i < changes; i++)
             await shop.SendAsync(new Old.Stock("tea", 1));
         return shop;
+    }
+
+    private sealed class RestoredAfterFirstCommand(IHotStuffClient lost, IHotStuffClient restored) : Switchable(lost), IHotStuffClient
+    {
+        public ClientCapabilities Capabilities => new(this) { Epoch = () => new Consensus.Epoch(Chain == restored ? 1 : 0) };
+
+        async ValueTask<CommandResult> IHotStuffClient.SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            var result = await SubmitAsync(command, cancellationToken);
+            Chain = restored;
+            return result;
+        }
     }
 }

@@ -19,7 +19,7 @@ public sealed class ChangeStreamTests
         await using var host = await WebHost.StartAsync(new Switchable(_chain) { HasOldReplicas = hasOldReplicas });
         await StockAsync(3);
         using var fromNow = await Events.OpenAsync(host, lastEventId: "");
-        using var fromPast = await Events.OpenAsync(host, lastEventId: "1");
+        using var fromPast = await Events.OpenAsync(host, await PositionAsync(1));
 
         Assert.Equal([2, 3], await fromPast.NumbersAsync(2));
         await StockAsync(2);
@@ -69,7 +69,7 @@ public sealed class ChangeStreamTests
         using var events = await Events.OpenAsync(host);
 
         Assert.Equal(["no"], events.Response.Headers.GetValues("X-Accel-Buffering"));
-        Assert.Equal(format == 1 ? "id: 2" : $"id: {last.Position}", await events.LineAsync());
+        Assert.Equal($"id: {last.Position}", await events.LineAsync());
         Assert.Equal(":", await PassTimeAsync(events.LineAsync()));
     }
 
@@ -96,7 +96,7 @@ public sealed class ChangeStreamTests
         await using var host = await WebHost.StartAsync(client, _time);
         await StockAsync(2);
 
-        using var events = await PassTimeAsync(Events.OpenAsync(host, "1"));
+        using var events = await PassTimeAsync(Events.OpenAsync(host, await PositionAsync(1)));
         client.Chain = _chain;
 
         Assert.Equal(HttpStatusCode.OK, events.Response.StatusCode);
@@ -111,7 +111,7 @@ public sealed class ChangeStreamTests
         using var events = await Events.OpenAsync(host, "0");
         await StockAsync(1);
         await events.NumbersAsync(1);
-        var position = (await events.LineAsync())!["id: ".Length..];
+        var position = events.LastId;
         var restored = new InMemoryClient(new Old.Shop());
         await new TypedClient(restored).SendAsync(new Old.Stock("jam", 1));
 
@@ -153,19 +153,39 @@ public sealed class ChangeStreamTests
         Assert.Equal("tea", data.GetProperty("rows")[0].GetProperty("key").GetString());
     }
 
-    [Fact]
-    public async Task In_format_1_a_stream_from_a_position_has_only_the_released_lines_and_keys()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public async Task Every_event_has_its_position_as_its_id_so_a_reconnect_within_a_page_names_the_history(int format)
     {
-        _chain.TypedFormat = 1;
+        _chain.TypedFormat = format;
         await using var host = await WebHost.StartAsync(_chain);
-        await StockAsync(1);
+        await StockAsync(2);
 
         using var events = await Events.OpenAsync(host, "0");
 
         Assert.Equal("event: Stock", await events.LineAsync());
         var data = JsonElement.Parse((await events.LineAsync())!["data: ".Length..]);
-        Assert.Equal(["height", "time", "command", "answer"], data.EnumerateObject().Select(member => member.Name));
-        Assert.Equal("id: 1", await events.LineAsync());
+        Assert.Equal((1, await PositionAsync(1)), (data.GetProperty("number").GetInt32(), data.GetProperty("position").GetString()));
+        Assert.Equal($"id: {await PositionAsync(1)}", await events.LineAsync());
+    }
+
+    [Fact]
+    public async Task A_plain_number_starts_a_stream_only_as_afterNumber_which_gives_the_position_first()
+    {
+        await using var host = await WebHost.StartAsync(_chain);
+        await StockAsync(2);
+
+        using var byHeader = await Events.OpenAsync(host, "1");
+        using var byParameter = await Events.OpenAsync(host, query: "?after=1");
+        using var converted = await Events.OpenAsync(host, query: "?afterNumber=1");
+        using var reconnected = await Events.OpenAsync(host, "0", "?afterNumber=1");
+
+        Assert.All([byHeader, byParameter], events => Assert.Equal(HttpStatusCode.BadRequest, events.Response.StatusCode));
+        Assert.Contains("afterNumber", await byHeader.LineAsync(), StringComparison.Ordinal);
+        Assert.Equal($"id: {await PositionAsync(1)}", await converted.LineAsync());
+        Assert.Equal([2], await converted.NumbersAsync(1));
+        Assert.Equal([1], await reconnected.NumbersAsync(1));
     }
 
     [Fact]
@@ -242,7 +262,7 @@ public sealed class ChangeStreamTests
     {
         var committed = new TaskCompletionSource();
         var client = new Switchable(_chain) { Commit = committed.Task };
-        var feed = SharedFeed.Join(client);
+        var feed = SharedFeed.Join(client, FeedJson.Stored);
         await Eventually.Holds(() => client.Commands == 1);
 
         var opening = Enumerable.Range(0, 100).Select(_ => feed.OpenAtEndAsync(default)).ToList();
@@ -262,7 +282,7 @@ public sealed class ChangeStreamTests
         await StockAsync(2);
         await first.NumbersAsync(2);
         var position = (await new TypedClient(_chain).ChangesAsync(after: 0).FirstAsync().Soon()).Position;
-        using var foreign = await Events.OpenAsync(host, new ChangePosition(1, position.History + 1).ToString());
+        using var foreign = await Events.OpenAsync(host, new ChangePosition(1, position.History ^ 2).ToString());
         Assert.Equal(HttpStatusCode.Gone, foreign.Response.StatusCode);
 
         client.Chain = null;
@@ -285,6 +305,9 @@ public sealed class ChangeStreamTests
         Assert.Equal(64 * 1024, BitConverter.ToInt32(bytes));
     }
 
+    private async Task<string> PositionAsync(int number) =>
+        (await new TypedClient(_chain).ChangesAsync().Skip(number - 1).FirstAsync().Soon()).Position.ToString();
+
     private async Task StockAsync(int times)
     {
         for (var i = 0; i < times; i++)
@@ -306,9 +329,11 @@ public sealed class ChangeStreamTests
     {
         public HttpResponseMessage Response => response;
 
-        public static async Task<Events> OpenAsync(WebHost host, string? lastEventId = null)
+        public string LastId { get; private set; } = "";
+
+        public static async Task<Events> OpenAsync(WebHost host, string? lastEventId = null, string query = "")
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, "/changes");
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"/changes{query}");
             if (lastEventId is not null)
                 request.Headers.TryAddWithoutValidation("Last-Event-ID", lastEventId);
             var response = await host.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
@@ -325,7 +350,8 @@ public sealed class ChangeStreamTests
             {
                 if (!(await LineAsync())!.StartsWith("data: ", StringComparison.Ordinal))
                     continue;
-                numbers.Add(long.Parse((await LineAsync())!["id: ".Length..], System.Globalization.CultureInfo.InvariantCulture));
+                LastId = (await LineAsync())!["id: ".Length..];
+                numbers.Add(ChangePosition.Parse(LastId).Number);
             }
 
             return numbers;

@@ -41,7 +41,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task Changes_come_in_order_from_a_number_or_a_height_and_as_they_happen()
+    public async Task Changes_come_in_order_and_as_they_happen()
     {
         var shop = new TypedClient(_chain);
         await shop.SendAsync(new Old.Stock("tea", 1));
@@ -56,8 +56,6 @@ public sealed class ClientTests
         Assert.True(changes[0].Is<Old.Hold, Guid>(out var command, out var answer));
         Assert.Equal((new Old.Hold("tea", 100), hold), (command, answer));
         Assert.False(changes[0].Is<Old.Release>(out _));
-        Assert.Equal(2, (await shop.ChangesFromAsync(new Height(2)).FirstAsync().Soon()).Number);
-        Assert.Equal(3, (await shop.ChangesFromAsync(new Height(4)).FirstAsync().Soon()).Number);
     }
 
     [Fact]
@@ -69,7 +67,6 @@ public sealed class ClientTests
             await client.SendAsync(new Do());
 
         await Assert.ThrowsAsync<ChangesGoneException>(() => client.ChangesAsync(after: 2).FirstAsync().Soon());
-        await Assert.ThrowsAsync<ChangesGoneException>(() => client.ChangesFromAsync(new Height(3)).FirstAsync().Soon());
         Assert.Equal(Enumerable.Range(4, 67), await client.ChangesAsync(after: 3).Take(67).Select(one => (int)one.Number).ToListAsync().Soon());
     }
 

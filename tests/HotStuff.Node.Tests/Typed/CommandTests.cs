@@ -31,7 +31,7 @@ public class CommandTests
 
         Assert.True(refusal.Is(Problem.SoldOut));
         var (row, lastChange) = await _shop.ReadWithNumberAsync(new Old.Look("tea"));
-        Assert.Equal((0, 1), (row!.Count, lastChange));
+        Assert.Equal((0, 1), (row!.Count, lastChange.Number));
     }
 
     [Fact]

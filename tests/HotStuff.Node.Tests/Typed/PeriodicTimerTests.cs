@@ -11,11 +11,17 @@ public sealed class PeriodicTimerTests
         await landlord.TickAsync();
 
         clock.Advance(TimeSpan.FromSeconds(3600.7));
-        Assert.Equal((3600 * Landlord.RentCents, 2), await landlord.ReadWithNumberAsync(new GetDebt()));
+        Assert.Equal((3600 * Landlord.RentCents, 2), await ReadDebtAsync());
         clock.Advance(TimeSpan.FromMilliseconds(299));
-        Assert.Equal((3600 * Landlord.RentCents, 2), await landlord.ReadWithNumberAsync(new GetDebt()));
+        Assert.Equal((3600 * Landlord.RentCents, 2), await ReadDebtAsync());
         clock.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal((3601 * Landlord.RentCents, 3), await landlord.ReadWithNumberAsync(new GetDebt()));
+        Assert.Equal((3601 * Landlord.RentCents, 3), await ReadDebtAsync());
+
+        async Task<(long, long)> ReadDebtAsync()
+        {
+            var (debt, lastChange) = await landlord.ReadWithNumberAsync(new GetDebt());
+            return (debt, lastChange.Number);
+        }
     }
 
     [TimerOnly]

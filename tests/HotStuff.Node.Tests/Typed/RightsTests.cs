@@ -97,7 +97,7 @@ public sealed class RightsTests
         using var stream = new StreamReader(await host.Http.GetStreamAsync("/changes?after=0").Soon());
 
         var lines = new List<string>();
-        while (lines.LastOrDefault() != "id: 3")
+        while (lines.LastOrDefault()?.StartsWith("id: 3-", StringComparison.Ordinal) != true)
             lines.Add(await stream.ReadLineAsync().Soon() ?? throw new EndOfStreamException());
 
         Assert.Equal(["event: hidden-change", "event: hidden-change", "event: Pay"], lines.Where(line => line.StartsWith("event", StringComparison.Ordinal)));

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -28,6 +30,43 @@ public sealed class UnreadableBodyTests
         foreach (var (right, wrong) in mistakes)
             Assert.Equal((right, wrong, 400), (right, wrong, await PostAsync(host, route, Valid.Replace(right, wrong, StringComparison.Ordinal))));
         Assert.InRange(await PostAsync(host, route, Valid, charset: "none"), 400, 415);
+    }
+
+    [Theory]
+    [InlineData("/baskets")]
+    [InlineData("/document")]
+    [InlineData("/basket-controller")]
+    public async Task A_body_that_is_invalid_in_its_charset_is_refused_for_that_reason(string route)
+    {
+        await using var host = await StartAsync();
+        var json = Valid.Replace("tea", "Käse", StringComparison.Ordinal);
+        var (latin1, utf16) = (Encoding.Latin1.GetBytes(json), Encoding.Unicode.GetPreamble().Concat(Encoding.Unicode.GetBytes(json)).ToArray());
+
+        Assert.Matches($"^400 .*not valid UTF-8 at byte {json.IndexOf('ä', StringComparison.Ordinal)}", await SendAsync(latin1, charset: null));
+        Assert.Matches("^400 .*not valid UTF-8 at byte 0", await SendAsync(utf16, charset: null));
+        Assert.Matches("^400 .*not valid UTF-8", await SendAsync([.. "{\"items\":[\""u8, 0xc3], "utf-8"));
+        Assert.Matches("^(400 .*not valid US-ASCII|415)", await SendAsync(latin1, "us-ascii"));
+        Assert.Matches("^200 .*Käse", await SendAsync(Encoding.Unicode.GetBytes(json), "utf-16"));
+        // Letters of several bytes straddle the buffers.
+        Assert.Matches("^200 .*€€", await SendAsync(Encoding.UTF8.GetBytes(json.Replace("ä", new string('€', 50_000), StringComparison.Ordinal)), null));
+
+        async Task<string> SendAsync(byte[] body, string? charset)
+        {
+            using var content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json", charset) } };
+            using var response = await host.Http.PostAsync(new Uri(route, UriKind.Relative), content);
+            return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+        }
+    }
+
+    [Fact]
+    public async Task Half_of_a_surrogate_pair_in_a_body_is_refused_for_that_reason()
+    {
+        await using var host = await StartAsync();
+        using var content = new StringContent(Valid.Replace("tea", @"\ud800", StringComparison.Ordinal), Encoding.UTF8, "application/json");
+
+        using var response = await host.Http.PostAsync(new Uri("/baskets", UriKind.Relative), content);
+
+        Assert.Contains("surrogate", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,6 +112,7 @@ public sealed class UnreadableBodyTests
         app.MapPost("/dictionary", (Dictionary<string, List<string>> tags) => tags.Count);
         app.MapPost("/filtered", ([FromQuery] string[] tags, WebBasket basket) => basket);
         app.MapPost("/baskets", (WebBasket basket) => basket);
+        app.MapPost("/document", (JsonElement document) => document);
         app.MapPost("/broken", (WebBasket basket) => basket with { Tender = new WebCard("") });
     }
 

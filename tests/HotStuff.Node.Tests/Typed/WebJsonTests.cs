@@ -47,7 +47,7 @@ public sealed partial class WebJsonTests
     [Theory]
     [InlineData("/minimal", "header Idempotency-Key", "200 400 403 409 413 422 500 503 default")]
     [InlineData("/controller", "header Idempotency-Key", "200 400 403 409 413 422 500 503 default")]
-    [InlineData("/changes", "query after, query positionEvents", "200 400 403 410 default")]
+    [InlineData("/changes", "query after, query afterNumber, query positionEvents", "200 400 403 410 default")]
     public async Task The_openapi_document_has_the_header_and_the_errors(string path, string parameter, string statuses)
     {
         await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));

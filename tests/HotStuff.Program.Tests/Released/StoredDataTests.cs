@@ -264,7 +264,7 @@ public sealed class StoredDataTests : IAsyncLifetime
 
         await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);
         await AssertIndexResponsesAndQuotaAsync(chain, house);
-        var opened = await house.ChangesAsync(0, bound.Token).FirstAsync(change => change.Is<OpenLot>(out _), bound.Token);
+        var opened = await house.ChangesAsync(default, bound.Token).FirstAsync(change => change.Is<OpenLot>(out _), bound.Token);
         Assert.Equal("2 alpha alice", $"{opened.Version} {opened.Caller!.OwnerName} {opened.Caller.Name}");
         var (_, unmigrated) = await ((IOperatedNode)_nodes[0]).Inspected!.ListAsync(new(InspectedView.Unmigrated, Limit: 10), bound.Token);
         Assert.Equal(
@@ -397,7 +397,7 @@ public sealed class StoredDataTests : IAsyncLifetime
             .Select(line => Parse<ChangedLot>(line["data: ".Length..]))
             .ToList();
         using var bound = new CancellationTokenSource(Bound);
-        var changes = await house.ChangesAsync(0, bound.Token).Take(expected.Count).ToListAsync(bound.Token);
+        var changes = await house.ChangesAsync(default, bound.Token).Take(expected.Count).ToListAsync(bound.Token);
         Assert.Equal(expected, changes.Select(change => new ChangedLot(
             change.Height.Number,
             change.Time,

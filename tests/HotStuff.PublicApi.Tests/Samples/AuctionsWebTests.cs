@@ -56,11 +56,10 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.Equal(404, (int)(await PostAsync("/nothing", vase)).Body["status"]!);
         var described = JsonNode.Parse(await _client.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative)))!;
         Assert.Equal("Idempotency-Key", described["paths"]!["/lots"]!["post"]!["parameters"]![0]!["name"]!.ToString());
-        _client.DefaultRequestHeaders.Add("Last-Event-ID", "1");
-        await using var events = SseParser.Create(await _client.GetStreamAsync(new Uri("/changes", UriKind.Relative))).EnumerateAsync()
-            .GetAsyncEnumerator();
+        await using var events = SseParser.Create(await _client.GetStreamAsync(new Uri("/changes?afterNumber=1", UriKind.Relative)))
+            .EnumerateAsync().GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync().Soon());
-        Assert.Equal(("2", "CloseLot"), (events.Current.EventId, events.Current.EventType));
+        Assert.Equal(("2", "CloseLot"), (events.Current.EventId!.Split('-')[0], events.Current.EventType));
         Assert.Equal(lot, JsonNode.Parse(events.Current.Data)!["answer"]!["id"]!.ToString());
 
         string[] backup = [_folder.File("backup"), "--genesis", _folder.File("genesis.json")];

@@ -40,7 +40,7 @@ public sealed class SettlementTests
 
         Assert.Equal(payment, await As("alpha").SendAsync(new Pay(Beta, 25), "invoice-1"));
         Assert.Equal(new Position(Alpha, Beta, -25, 7), Assert.Single(await As("alpha").ReadAsync(new GetPositions())));
-        Assert.All(await As("alpha").ChangesAsync(after: 1).Take(2).ToListAsync().Soon(), change => Assert.Equal(Alpha, change.Caller?.Authority));
+        Assert.All(await As("alpha").ChangesAsync().Skip(1).Take(2).ToListAsync().Soon(), change => Assert.Equal(Alpha, change.Caller?.Authority));
         Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => stolen.SendAsync(new Pay(Beta, 1)))).Reason);
     }
 
@@ -75,8 +75,8 @@ public sealed class SettlementTests
         await As("beta").SendAsync(new SetLimit(Alpha, 100));
         await As("alpha").SendAsync(new Pay(Beta, 5));
 
-        var seenByAlpha = await As("alpha").ChangesAsync(after: 0).Take(2).ToListAsync().Soon();
-        var seenByGamma = await As("gamma").ChangesAsync(after: 0).Take(2).ToListAsync().Soon();
+        var seenByAlpha = await As("alpha").ChangesAsync().Take(2).ToListAsync().Soon();
+        var seenByGamma = await As("gamma").ChangesAsync().Take(2).ToListAsync().Soon();
 
         Assert.Equal([true, false], seenByAlpha.Select(change => change.IsHidden));
         Assert.Equal(["payments", "positions"], seenByAlpha[1].Rows!.Select(row => row.Table).Order(StringComparer.Ordinal));
@@ -134,7 +134,7 @@ public sealed class SettlementTests
 
         Assert.Equal(paid[0], await alpha.SendAsync(new Pay(Beta, 1), "invoice-0"));
         Assert.Equal(paid.Count + 1, Assert.Single(await beta.ReadAsync(new GetPositions())).Cents);
-        Assert.DoesNotContain(await beta.ChangesAsync(after: paid.Count).Take(4).ToListAsync().Soon(), change => change.IsHidden);
+        Assert.DoesNotContain(await beta.ChangesAsync(await beta.PositionOfAsync(paid.Count)).Take(4).ToListAsync().Soon(), change => change.IsHidden);
     }
 
     [Fact]

@@ -282,7 +282,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 
     private async Task FollowScopeAsync(SimulatedClient tenant)
     {
-        await foreach (var change in tenant.Typed.ChangesFromAsync(new Height(tenant.Dice.Between(1, 8))))
+        await foreach (var change in tenant.Typed.ChangesAsync())
         {
             var isOwn = change.Is<Deposit>(out var deposit) && deposit.Account == 0;
             if (change.IsHidden == isOwn || change.Rows?.Any(row => row.Table != "postings") == true)

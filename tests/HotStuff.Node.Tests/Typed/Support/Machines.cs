@@ -65,6 +65,10 @@ internal static class Machines
             default, Enumerable.Repeat(authority, 32).ToArray(), Enumerable.Repeat(authority, 32).ToArray(), name, rights, scope,
             DateTimeOffset.UnixEpoch.AddYears(99), _ => new Signature(new byte[64]));
 
+    /// <summary>Subscribes after a number, without the command that finding its position would take.</summary>
+    public static IAsyncEnumerable<Change> ChangesAsync(this TypedClient client, long after) =>
+        client.ChangesAfterAsync(new ChangePosition(after, history: 0));
+
     public static async Task<RefusalKind> RefusalAsync(this Task call) => (await Assert.ThrowsAsync<RefusedException>(() => call)).Kind;
 }
 

@@ -1,7 +1,7 @@
 namespace HotStuff.Typed.Tests;
 
 /// <summary>A client whose chain a test can replace, as a restore does, or take away.</summary>
-internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
+internal class Switchable(IHotStuffClient chain) : IHotStuffClient
 {
     private int _pages;
     private int _commands;

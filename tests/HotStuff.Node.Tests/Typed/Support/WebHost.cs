@@ -20,7 +20,8 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
     public Socket? LastSocket { get; private set; }
 
     public static async Task<WebHost> StartAsync(
-        IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null, bool rejectNullElements = true)
+        IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null, bool rejectNullElements = true,
+        Action<IServiceCollection>? add = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -29,6 +30,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
         builder.Services.Configure<HotStuffClientOptions>(options => options.MaxStreams = maxStreams);
         builder.Services.AddOpenApi().AddControllers().AddApplicationPart(typeof(WebHost).Assembly);
         builder.Services.AddTransient<Microsoft.AspNetCore.Mvc.ApiExplorer.IApiDescriptionProvider, TypedApiDescriptions>();
+        add?.Invoke(builder.Services);
         var app = builder.Build();
         var host = new WebHost(app);
         app.Use((http, next) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using HotStuff.Typed;
 
 namespace HotStuff.Samples.Tests.AkkaApplication;
@@ -29,9 +28,9 @@ internal sealed class ReservedItems(TypedClient client) : IReadModel
 
     public async Task<ChangePosition> RebuildAsync()
     {
-        var (total, number) = await client.ReadWithNumberAsync(new GetReserved());
-        Stored = (total, number.ToString(CultureInfo.InvariantCulture));
+        var (total, position) = await client.ReadWithNumberAsync(new GetReserved());
+        Stored = (total, position.ToString());
         Rebuilds++;
-        return ChangePosition.Parse(Stored.Position);
+        return position;
     }
 }
