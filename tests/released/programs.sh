@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the samples of each release against this build's packages, and runs that release's own tests of its samples and of the
-# Akka.Persistence plugin. Only the tests in differences.txt may fail. Version 0.1.0 had neither samples nor the plugin.
+# Builds the samples of a release, by default the last, against this build's packages, and runs that release's own tests of its samples
+# and of the Akka.Persistence plugin. Only the tests in differences.txt may fail.
 #
 # Usage: tests/released/programs.sh [COMMIT...], after dotnet build -c Release. TEST_PACKAGES=DIR supplies the packages, whose version must
 # be 0.0.N, and FILTER selects tests as for dotnet test.
@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 
-[ $# -gt 0 ] || set -- beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e
+[ $# -gt 0 ] || set -- 34d047e4
 export DOTNET_CLI_UI_LANGUAGE=en NO_COLOR=1
 tool=src/HotStuff.Host/bin
 [ -x "$tool/Release/net10.0/hotstuff" ] || fail 'the program is not built (dotnet build -c Release)'

@@ -2,7 +2,7 @@
 # Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/reference/compatibility.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
-# Usage: tests/released/run.sh [COMMIT...]. Without arguments, it tries every release, and then runs service.sh and programs.sh.
+# Usage: tests/released/run.sh [COMMIT...]. Without arguments, it tries every release, and then runs service.sh, format.sh and programs.sh.
 #
 # Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
 # and BASE_PORT=N sets the first of the 500 ports.
@@ -156,12 +156,13 @@ try_release() {
 }
 
 commits=("$@")
-[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e)
+[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e 34d047e4)
 for commit in "${commits[@]}"; do
   if [[ $commit == 3908e13* ]]; then try_first_release; else try_release "$commit"; fi
 done
 
 if [ $# -eq 0 ]; then
   RELEASED=$released tests/released/service.sh
+  RELEASED=$released tests/released/format.sh
   tests/released/programs.sh
 fi
