@@ -57,6 +57,15 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Run", "long")]
+    public void Seeds_restart_a_replica_with_a_changed_rule_which_stops_it()
+    {
+        var runs = Enumerable.Range(1, 100).Select(seed => NodeWorld.Run(seed, new NodeSpec { Faults = ["restart"] }));
+
+        Assert.Null(runs.First(run => run.Violation is not null || run.Counts.ContainsKey("errors of changed rules")).Violation);
+    }
+
+    [Fact]
     public void Seeds_draw_every_order_of_two_events_and_some_have_seven_replicas()
     {
         var plans = Enumerable.Range(1, 10_000).Select(seed => NodePlan.Draw(new Dice((ulong)seed), new NodeSpec { Replicas = null }))

@@ -30,6 +30,17 @@ public sealed class ServiceProgramTests : IDisposable
             () => ServiceProgram.Of(Script, settings)!.RunAsync(new DrillPlan("genesis.json", "backup"), CancellationToken.None))).Message;
     }
 
+    [PlatformFact(Needs.Unix)]
+    public async Task A_program_that_fails_after_it_has_begun_its_work_gets_no_hint_about_settings()
+    {
+        await File.WriteAllTextAsync(Script, $"#!/bin/sh\n: > \"{OfflinePlan.BegunFileOf($"${OfflinePlan.Variable}")}\"\necho Out of memory.\nexit 134\n");
+
+        var problem = await Assert.ThrowsAsync<ProblemException>(
+            () => new ServiceProgram(Script).RunAsync(new DrillPlan("genesis.json", "backup"), CancellationToken.None));
+
+        Assert.EndsWith("(exit code 134): Out of memory.", problem.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Each_start_under_up_reads_the_published_settings_as_a_host_does()
     {

@@ -1,8 +1,47 @@
+using HotStuff.Cluster;
+
 namespace HotStuff.Host.Tests.Running;
 
 /// <summary>Follows docs/operate/backup.md with real processes.</summary>
 public sealed class DisasterRecoveryTests
 {
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task False_checksums_in_a_copy_reach_no_seeded_replica_and_block_a_restore_only_until_they_are_ignored()
+    {
+        var cluster = new PlainClusterUnderTest { Replicas = 1 };
+        await cluster.InitializeAsync();
+        try
+        {
+            var (backup, data, seeded) = (cluster.File("false.backup"), cluster.File("data/replica-0"), cluster.File("seeded"));
+            (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
+            using (var folder = new ChecksumFolder(data))
+            {
+                var page = folder.Read(0);
+                page.Update(height => page.Find(height) is { } right ? right with { Outcome = 1 } : null, folder, flushes: false);
+            }
+
+            (await cluster.RunAsync("backup", backup)).Succeeded();
+            string[] inspect = ["inspect", backup, "--genesis", cluster.File("genesis.json"), "--key-value"];
+
+            Assert.Contains("pass --ignore-checksums", (await cluster.RunAsync("drill", backup, "--machine", "kv")).FailedWith(1), StringComparison.Ordinal);
+            (await cluster.RunAsync("drill", backup, "--machine", "kv", "--ignore-checksums")).Succeeded();
+            (await Tool.RunAsync([.. inspect, "tables"])).FailedWith(1);
+            (await Tool.RunAsync([.. inspect, "--ignore-checksums", "tables"])).Succeeded();
+            (await cluster.RunAsync("restore", backup, "--data", seeded)).Succeeded();
+            Assert.False(Directory.Exists(new ChecksumFolder(seeded).Name));
+            (await cluster.RunAsync("down")).Succeeded();
+            Directory.Delete(data, recursive: true);
+            (await cluster.RunAsync("restore", backup, "--data", data, "--lost-chain", "--ignore-checksums")).Succeeded();
+            (await cluster.UpAsync()).Succeeded();
+            Assert.Equal("1\n", (await cluster.RunAsync("kv", "get", "n", "--read", "stale")).Succeeded());
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
     [Fact]
     [Trait("Run", "long")]
     public async Task A_chain_that_lost_all_disks_comes_back_from_a_backup_and_an_archive_without_an_accident_and_its_audit_shows_the_restore()
