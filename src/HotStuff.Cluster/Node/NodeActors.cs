@@ -286,7 +286,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return store.Archiver;
     }
 
-    private (IActorRef Executor, IActorRef? Watch) StartExecutor(ReplicatedState state, string build, IActorRef gateway, IActorRef snapshots)
+    private (IActorRef Executor, IActorRef? Watch) StartExecutor(
+        ReplicatedState state, string build, IActorRef gateway, IActorRef snapshots)
     {
         var setup = new ExecutorSetup
         {

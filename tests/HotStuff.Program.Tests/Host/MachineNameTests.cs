@@ -128,8 +128,9 @@ public sealed class MachineNameTests : IDisposable
         Assert.Contains("use hotstuff with --machine kv", problem.Message, StringComparison.Ordinal);
         await StartAndStopAsync(new KeyValueStore(), IncrementTo(2));
 
-        // A crash before the first checkpoint leaves only blocks.
+        // A crash before the first checkpoint leaves only blocks, and the versions that wrote no name wrote no checksums.
         Directory.Delete(Path.Combine(Data, "state"), recursive: true);
+        Directory.Delete(Path.Combine(Data, "checksums"), recursive: true);
         await StartAndStopAsync(new Shop(), AddItem(1));
         await StartAndStopAsync(new KeyValueStore(), IncrementTo(3));
         Assert.False(File.Exists(NameFile));

@@ -236,8 +236,8 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
         var needed = From is null ? Epochs.Latest.Committee.OneHonest : 1;
         foreach (var numbers in ChecksumPage.NumbersOf(first, last).Chunk(Window))
         {
-            var answers = await sources.AskAllAsync(
-                "the checksums of the blocks", [.. numbers.Select(number => Request(Kind.Checksums, default, number * ChecksumPage.Slots))]);
+            var requests = Array.ConvertAll(numbers, number => Request(Kind.Checksums, default, number * ChecksumPage.Slots));
+            var answers = await sources.AskAllAsync("the checksums of the blocks", requests);
             foreach (var (index, number) in numbers.Index())
             {
                 var offered = answers.ConvertAll(answer => new ChecksumPage(number, BytesOf(answer.Replies[index]).Span));

@@ -27,7 +27,7 @@ internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOn
             .DistinctBy(claim => claim.Checksum).ToList();
         // Some may be of abandoned blocks.
         if (claims.Count > 1)
-            claims = BlockAt(height) is { } block ? claims.FindAll(claim => claim.Checksum!.Value.Block == StoredChecksum.KeyOf(block)) : [];
+            claims.RemoveAll(claim => BlockAt(height) is not { } block || claim.Checksum?.Block != StoredChecksum.KeyOf(block));
         if (claims is [var one, var other, ..])
         {
             Contradiction ??= $"{one.Name} and {other.Name} have different checksums of block {height.Number}, so one is false or is of a "

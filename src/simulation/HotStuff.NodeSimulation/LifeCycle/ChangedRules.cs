@@ -31,7 +31,7 @@ internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset 
         });
     }
 
-    /// <summary>Changes a new state machine. False if the replica has got another disk meanwhile, which knows nothing of the past.</summary>
+    /// <summary>Changes a new state machine. False if the replica has got another disk meanwhile, without its checksums.</summary>
     public bool TryInstall(IStateMachine machine, Drive current)
     {
         if (current == drive)
