@@ -105,7 +105,7 @@ internal sealed class StoredState : IStateBackend
     /// <summary>
     /// Resumes from the last write batch if its block is committed and the database is not suspect, and otherwise from a snapshot.
     /// </summary>
-    public void Start(Height committed, bool replays = false)
+    public void Start(Height committed, bool replays)
     {
         var disk = _setup.Disk;
         _committedAtStart = committed;

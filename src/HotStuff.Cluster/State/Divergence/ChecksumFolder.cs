@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
@@ -37,8 +36,7 @@ internal sealed class ChecksumFolder(string parent) : IChecksumDisk
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, Shared, bufferSize: 0) { Position = StartOf(number) };
             var bytes = new byte[ChecksumPage.Bytes];
-            file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return new ChecksumPage(number, bytes);
+            return new ChecksumPage(number, bytes.AsSpan(0, file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)));
         }
         catch (FileNotFoundException)
         {
