@@ -18,7 +18,8 @@ public sealed class TypedClient
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
-    private readonly OrderedReads _orderedReads;
+    private readonly ReadWindow _queries;
+    private readonly ReadWindow _orderedReads;
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -30,7 +31,8 @@ public sealed class TypedClient
         _clock = ClientCapabilities.Of(client).Clock;
         _submitter = new Submitter(client);
         var runtime = ClientCapabilities.Of(client).Runtime;
-        _orderedReads = new OrderedReads(runtime.Time, runtime);
+        _queries = new ReadWindow(ReadWindow.MinOfQueries, runtime.Time, runtime);
+        _orderedReads = new ReadWindow(ReadWindow.MinOfOrderedReads, runtime.Time, runtime);
     }
 
     /// <summary>
@@ -94,7 +96,9 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            return await _client.TryQueryLatestAsync(BytesOf(query), cancellationToken) is { } latest
+            var bytes = BytesOf(query);
+            var read = _queries.RunAsync(() => _client.TryQueryLatestAsync(bytes, cancellationToken), DefaultPatience, cancellationToken);
+            return await read is { } latest
                 ? TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(latest.Result, query, _client).Span)
                 : (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer;
         }
@@ -168,7 +172,8 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("query", query);
         try
         {
-            var answer = await _client.QueryAsync(BytesOf(query), cancellationToken);
+            var bytes = BytesOf(query);
+            var answer = await _queries.RunAsync(() => _client.QueryAsync(bytes, cancellationToken), DefaultPatience, cancellationToken);
             // An ordered query is retried, and its blocks advance the migration.
             return answer.Result.Span is [(byte)AnswerKind.Migrating]
                 ? (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer

@@ -1,16 +1,20 @@
 namespace HotStuff.Typed;
 
-/// <summary>Limits a client's ordered reads in flight to what the replicas run in a moment. Thread-safe.</summary>
+/// <summary>Limits a client's reads in flight to what the replicas run in a moment, so that no command waits long. Thread-safe.</summary>
 /// <remarks>
-/// Reads that are sent together share a block, and every later command waits until all of them have run. Their cost shows only in their
-/// latency. So the window grows while that stays near the latency with the smallest window, and cheap reads soon fill whole batches.
+/// The cost of reads shows only in their latency. So the window grows while that stays near the latency with the smallest window, and
+/// cheap reads are soon all in flight.
 /// </remarks>
-internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
+internal sealed class ReadWindow(int minWindow, TimeProvider time, HostRuntime runtime)
 {
-    public const int MinWindow = 2;
+    /// <summary>Ordered reads that are sent together share a block, and the commands of all members wait until they have run.</summary>
+    public const int MinOfOrderedReads = 2;
 
-    // A read may wait for this many times its patience, like a query behind others.
-    private const int PatiencesInQueue = 3;
+    /// <summary>A replica stops reading a connection with a backlog of queries, so this client's commands would wait behind it.</summary>
+    public const int MinOfQueries = 8;
+
+    // While the earlier reads are being answered, a read may wait for this many times its patience.
+    private const int PatiencesInQueue = 4;
 
     private static readonly TimeSpan MinTolerance = TimeSpan.FromMilliseconds(50);
 
@@ -19,10 +23,10 @@ internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
 
     private readonly Lock _lock = new();
     private readonly LinkedList<TaskCompletionSource> _waiting = [];
-    private double _window = MinWindow;
+    private double _window = minWindow;
     private int _inFlight;
     private TimeSpan _baseline;
-    private long _leftAt;
+    private long _answeredAt;
 
     public int InFlight => Volatile.Read(ref _inFlight);
 
@@ -30,8 +34,8 @@ internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
     public async Task<T> RunAsync<T>(Func<Task<T>> read, TimeSpan patience, CancellationToken cancellation)
     {
         if (TryQueue() is { } place)
-            await WaitAsync(place, PatiencesInQueue * patience, cancellation);
-        var (start, isBaseline) = (time.GetTimestamp(), Volatile.Read(ref _window) <= MinWindow);
+            await WaitAsync(place, patience, cancellation);
+        var (start, isBaseline) = (time.GetTimestamp(), Volatile.Read(ref _window) <= minWindow);
         TimeSpan? latency = null;
         try
         {
@@ -50,8 +54,8 @@ internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
     {
         lock (_lock)
         {
-            if (_inFlight == 0 && time.GetElapsedTime(_leftAt) > MaxIdle)
-                _window = MinWindow;
+            if (_inFlight == 0 && time.GetElapsedTime(_answeredAt) > MaxIdle)
+                _window = minWindow;
             if (_inFlight >= (int)_window)
                 return _waiting.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             _inFlight++;
@@ -59,10 +63,18 @@ internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
         }
     }
 
-    private async Task WaitAsync(LinkedListNode<TaskCompletionSource> place, TimeSpan timeout, CancellationToken cancellation)
+    private async Task WaitAsync(LinkedListNode<TaskCompletionSource> place, TimeSpan patience, CancellationToken cancellation)
     {
-        await runtime.Relay(place.Value.Task).WaitAsync(timeout, time, cancellation)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var turn = runtime.Relay(place.Value.Task);
+        for (var waits = 0; waits < PatiencesInQueue; waits++)
+        {
+            var answeredAt = Volatile.Read(ref _answeredAt);
+            await turn.WaitAsync(patience, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (turn.IsCompleted || cancellation.IsCancellationRequested || answeredAt == Volatile.Read(ref _answeredAt))
+                break;
+        }
+
         lock (_lock)
         {
             if (place.List is null)
@@ -83,14 +95,14 @@ internal sealed class OrderedReads(TimeProvider time, HostRuntime runtime)
         {
             if (latency is { } took)
             {
+                Volatile.Write(ref _answeredAt, time.GetTimestamp());
                 _baseline = isBaseline || took < _baseline ? took : _baseline;
                 if (took - _baseline > (_baseline / 2 > MinTolerance ? _baseline / 2 : MinTolerance))
-                    _window = Math.Max(MinWindow, _window - 0.5);
+                    _window = Math.Max(minWindow, _window - 0.5);
                 else if (_waiting.Count > 0)
                     _window++;
             }
 
-            _leftAt = time.GetTimestamp();
             for (_inFlight--; _inFlight < (int)_window && _waiting.First is { } next; _inFlight++)
             {
                 _waiting.RemoveFirst();
