@@ -33,6 +33,8 @@ public class Till : TypedStateMachine
 
 public sealed class CorrectedTill : Till
 {
+    public override string StateMachineName => "till";
+
     protected override int Rounded(int cents, int increment)
     {
         Refuse(increment < 1, Problem.Invalid);

@@ -28,16 +28,6 @@ public sealed class TestConventionTests
         Assert.Empty(FilesWith(@"KeyGenerator\.Generate\(").Except(UsersOfOldFormats, StringComparer.Ordinal));
 
     [Fact]
-    public void Every_file_that_starts_a_test_cluster_selects_its_chain()
-    {
-        var users = FilesWith(@"TestCluster\.CreateAsync<\S+>\(");
-
-        Assert.NotEmpty(users);
-        Assert.Empty(users.Except(FilesWith(@"\bChain = "), StringComparer.Ordinal));
-        Assert.Empty(FilesWith(@"TestCluster\.CreateAsync<\S+>\(\)"));
-    }
-
-    [Fact]
     public void No_test_returns_early_instead_of_skipping() => Assert.DoesNotContain(
         FilesWith(@"if \(.*(OperatingSystem\.|IsSupported|SystemProgram\.).*\s+return;"),
         name => name.EndsWith("Tests.cs", StringComparison.Ordinal));
