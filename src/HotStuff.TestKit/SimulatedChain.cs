@@ -1,7 +1,6 @@
 using HotStuff.Configuration;
 using HotStuff.Crypto;
 using HotStuff.NodeSimulation;
-using HotStuff.StateMachine;
 
 namespace HotStuff.TestKit;
 
