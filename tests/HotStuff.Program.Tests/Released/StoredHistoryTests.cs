@@ -35,6 +35,17 @@ public sealed class StoredHistoryTests : IDisposable
         Assert.All(expected.Zip(exported), line => AssertHasMembers(line.First, line.Second));
     }
 
+    [Fact]
+    public void A_drill_with_another_program_fails_although_the_chain_has_no_name_and_the_backup_no_checksums()
+    {
+        var chain = _files.Extract("format-4/history");
+        var drill = new Offline.DrillPlan($"{chain}/genesis.json", $"{chain}/chain.backup");
+
+        Assert.StartsWith("A restored data directory opens", drill.Run(new StateMachine.KeyValueStore()), StringComparison.Ordinal);
+        var problem = Assert.Throws<Crypto.ConfigurationProblemException>(() => drill.Run(new Mistakes.Till()));
+        Assert.Contains("no table of the state machine 'till'", problem.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("format-4/restored", 64)]
     [InlineData("format-5/restored", 80)]

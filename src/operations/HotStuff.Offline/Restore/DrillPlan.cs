@@ -33,6 +33,13 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
     public override string Run(IStateMachine machine)
     {
         using var restored = OfflineState.OfBackup(Genesis.Load(GenesisFile).Trusting([]), BackupFile, machine, Replay);
+        // An older chain may admit any name, and its backup may have no checksum to compare.
+        if (MachineViews.Of(machine).Origin is StateOrigin.Foreign)
+        {
+            throw new ConfigurationProblemException(
+                $"the backup has data, but no table of the state machine '{machine.StateMachineName}': use the service's own program");
+        }
+
         return $"A restored data directory opens, and its commands run up to height {restored.State.Height.Number}."
             + (restored.Checksums.Confirmed is > 0 and var blocks ? $" The results of {blocks} blocks equal their stored checksums." : "");
     }
