@@ -90,8 +90,8 @@ internal sealed class StrictBodies : IStartupFilter
             catch (DecoderFallbackException invalid)
             {
                 // Endpoints and controllers blame the caller only for this type of exception.
-                throw new JsonException(FormattableString.Invariant(
-                    $"The body is not valid {_encoding.WebName.ToUpperInvariant()} at byte {_offset + invalid.Index}. Send it in UTF-8."));
+                var (name, place) = (_encoding.WebName.ToUpperInvariant(), _offset + invalid.Index);
+                throw new JsonException($"The body is not valid {name} at byte {place}. Send it in UTF-8.", invalid);
             }
         }
     }

@@ -48,12 +48,12 @@ public sealed class FeedFieldTests
     }
 
     /// <summary>Takes only the types from the registrations, because the chain is in memory.</summary>
-    private Task<WebHost> StartAsync(bool hasReplica)
+    private async Task<WebHost> StartAsync(bool hasReplica)
     {
         var registered = hasReplica ? new ServiceCollection().AddTypedReplica<Parcels>() : new ServiceCollection().AddTypedClient<Parcels>();
-        using var provider = registered.BuildServiceProvider();
+        await using var provider = registered.BuildServiceProvider();
         var records = provider.GetRequiredService<FeedJson>();
-        return WebHost.StartAsync(_chain, add: services => services.AddSingleton(records), map: app =>
+        return await WebHost.StartAsync(_chain, add: services => services.AddSingleton(records), map: app =>
         {
             app.MapPost("/ship", (Ship ship, TypedClient post) => post.SendAsync(ship));
             app.MapCopy("/copy");
