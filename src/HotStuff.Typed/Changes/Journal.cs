@@ -5,15 +5,14 @@ namespace HotStuff.Typed;
 
 /// <summary>The change feed: the latest changes, stored as part of the state. Its limits are part of the format.</summary>
 /// <remarks>
-/// No subscriber can read while a block executes. So the changes of timers, changes in parts and those of an unusually large
-/// block get extra room, which shrinks at a rate that every subscriber can exceed.
+/// No subscriber can read while a block executes. So the changes of timers and of an unusually large block get extra room,
+/// which shrinks at a rate that every subscriber can exceed.
 /// </remarks>
 internal static class Journal
 {
     public const long MaxBytes = 64 * 1024 * 1024;
 
     private const long MaxBurstBytes = 1024 * 1024 * 1024;
-    private const long UsualBlockBytes = 16 * 1024 * 1024;
     private const long BurstBytesPerMillisecond = 1024;
 
     // When the extra room has shrunk during an idle period, each change drops only this many more than it displaces.
@@ -42,12 +41,12 @@ internal static class Journal
     public static Change? Find(EntryStore store, long number) =>
         store.Entries.TryGet(KeyOf(number), out var stored) ? Parse(store, number, stored) : null;
 
-    public static void CountBurst(ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause)
+    public static void CountBurst(ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause, long usualBlockBytes)
     {
         var (height, added) = (ChangeEncoding.HeightOf(change), SizeOf(change));
         clock.LastHeightBytes = (height == clock.LastHeight ? clock.LastHeightBytes : 0) + added;
         clock.LastHeight = height;
-        if (cause == ChangeCause.Timer || ChangeEncoding.PartsOf(change) != default || clock.LastHeightBytes > UsualBlockBytes)
+        if (cause == ChangeCause.Timer || clock.LastHeightBytes > usualBlockBytes)
             clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
     }
 

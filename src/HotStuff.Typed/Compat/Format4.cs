@@ -22,6 +22,8 @@ internal class Format4Rules(MachineState state, StoredResponses responses) : For
     // The store rejects a row above 16 MiB, so the response is Failed.
     public override int MaxRowBytes => int.MaxValue;
 
+    protected override long UsualBlockBytes => 16 * 1024 * 1024;
+
     public override JsonRules JsonIn(int version) => new(version, FillsLists: true, MaxDepth: TypedJson.MaxRowDepth);
 
     public override string? WhyScopeIsDenied(ClientGrant grant) => null;

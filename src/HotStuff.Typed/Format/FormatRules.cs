@@ -38,6 +38,9 @@ internal class FormatRules(MachineState state, StoredResponses responses)
 
     protected MachineState State => state;
 
+    /// <summary>A block's changes beyond this size are a burst. A full block has about twice as much.</summary>
+    protected virtual long UsualBlockBytes => 4 * 1024 * 1024;
+
     public virtual JsonRules JsonIn(int version) => new(version);
 
     /// <summary>The verdict of rules that do not check scopes themselves.</summary>
@@ -73,7 +76,8 @@ internal class FormatRules(MachineState state, StoredResponses responses)
     public virtual byte[] EncodeChange(ChangeEncoding encoding, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer) =>
         encoding.Encode(state, cause, state.Caller is { } grant ? EncodeCaller(grant) : [], call, answer);
 
-    public virtual void MakeRoomInFeed(ReadOnlySpan<byte> change, ChangeCause cause) => Journal.CountBurst(ref state.Clock, change, cause);
+    public virtual void MakeRoomInFeed(ReadOnlySpan<byte> change, ChangeCause cause) =>
+        Journal.CountBurst(ref state.Clock, change, cause, UsualBlockBytes);
 
     protected virtual byte[] EncodeCaller(ClientGrant grant) =>
         ChangeEncoding.EncodeCaller(grant, withOwnerName: grant.OwnerName != grant.Owner);

@@ -90,6 +90,17 @@ public sealed class LargeChangeTests
     }
 
     [Fact]
+    public void Large_changes_in_quick_succession_get_extra_room_in_the_feed()
+    {
+        var chain = new Blocks(_shelves, format: 5);
+
+        for (var change = 0; change < 14; change++)
+            chain.Next().Send(new Shelve(0, 1, 5_000_000));
+
+        Assert.Equal(0, Clock.Read(_shelves.State.Store).LastDropped);
+    }
+
+    [Fact]
     public void An_export_has_the_rows_of_a_large_change()
     {
         new Blocks(_shelves, format: 5).Send(new Shelve(0, 30, 100_000));
