@@ -69,13 +69,6 @@ internal static partial class ReplicaMessages
     public static partial void CommandPortInUse(this ILogger log, int port);
 
     [LoggerMessage(
-        20,
-        LogLevel.Warning,
-        "this program compares text by the operating system's rules, so replicas on different machines can diverge: "
-        + "set InvariantGlobalization to true in the project file (docs/build/services.md, \"Determinism\")")]
-    public static partial void GlobalizationVaries(this ILogger log);
-
-    [LoggerMessage(
         50,
         LogLevel.Warning,
         "all users of this web API share one set of Idempotency-Keys, so one can get another's response: "

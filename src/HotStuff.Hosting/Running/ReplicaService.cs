@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
@@ -48,9 +47,6 @@ internal sealed class ReplicaService(
     /// <summary>The latest version of the state machine's rules; 0 before startup.</summary>
     public int LatestVersion { get; private set; }
 
-    // .NET does not expose the mode, which the project or the environment can set. Only in this mode do capital letters sort first.
-    private static bool IsGlobalizationInvariant => CultureInfo.InvariantCulture.CompareInfo.Compare("B", "a", CompareOptions.None) < 0;
-
     /// <summary>A recent report; null if the replica is not running or does not answer.</summary>
     public async Task<NodeReport?> ReportAsync() => _observer is { } observer ? await observer.ReportAsync() : null;
 
@@ -92,8 +88,6 @@ internal sealed class ReplicaService(
             if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)
                 throw new SettingsException(
                     "a TypedStateMachine needs block time, which this chain does not have: create a new chain with hotstuff keygen");
-            if (Typed is not null && !IsGlobalizationInvariant)
-                _log.GlobalizationVaries();
             var setup = new ReplicaSetup(settings, files, _identity, machine, log, log) { Application = application };
             _replica = await HostedReplica.StartAsync(setup, cancellationToken);
         }

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Typed;
 

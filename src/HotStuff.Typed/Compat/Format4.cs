@@ -1,5 +1,3 @@
-using HotStuff.StateMachine;
-
 namespace HotStuff.Typed;
 
 /// <summary>How typed format 4 differs from format 5.</summary>

@@ -1,5 +1,3 @@
-using HotStuff.StateMachine;
-
 namespace HotStuff.Typed;
 
 /// <summary>Lets the rules run and use the tables. Its end rolls back all writes that are not committed.</summary>

@@ -1,4 +1,3 @@
-using HotStuff.StateMachine;
 using Entry = System.Collections.Generic.KeyValuePair<byte[], byte[]>;
 
 namespace HotStuff.Typed;

@@ -27,22 +27,6 @@ public sealed class CounterTests(RefusedCounter counter) : IClassFixture<Refused
     }
 
     [Theory]
-    [InlineData("false", true)]
-    [InlineData("true", false)]
-    [Trait("Run", "long")]
-    public async Task A_typed_replica_warns_at_startup_unless_globalization_is_invariant(string isInvariant, bool warns)
-    {
-        using var folder = new SampleFolder("Counter");
-        await folder.MakeKeysAsync();
-        using var process = folder.StartWithVariable("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", isInvariant);
-        await process.LineWithAsync("counter: ");
-
-        var end = await process.InterruptAsync();
-
-        Assert.Equal(warns, end.Output.Contains("set InvariantGlobalization to true", StringComparison.Ordinal));
-    }
-
-    [Theory]
     [InlineData("StateMachine/Counter.csproj")]
     [InlineData("Service/Auctions/Auctions.csproj")]
     [InlineData("Service/Auctions.Tests/Auctions.Tests.csproj")]
