@@ -138,7 +138,7 @@ public sealed class ChangeFeedTests
     [InlineData(1)]
     [InlineData(50_000)]
     [Trait("Run", "long")]
-    public async Task The_start_of_a_version_is_a_change_with_the_rows_of_its_migration_unless_they_are_too_many(int rows)
+    public async Task The_start_of_a_version_is_a_change_with_the_rows_of_its_migration(int rows)
     {
         var chain = new InMemoryClient(new Office(migratedRows: rows));
         var office = new TypedClient(chain);
@@ -149,13 +149,11 @@ public sealed class ChangeFeedTests
         var changes = await office.ChangesAsync().Take(3).ToListAsync().Soon();
 
         Assert.Equal([(1, false), (2, true), (2, false)], changes.Select(one => (one.Version, one.StartsVersion)));
-        Assert.Equal(rows > 1, changes[1].Rows is null);
-        foreach (var row in changes[1].Rows ?? [])
-        {
-            Assert.Equal("""["2030-01-02",0]""", Encoding.UTF8.GetString(row.Key.Span));
-            Assert.True(row.Is<(DateOnly, int), string>("seats", out var key, out var value));
-            Assert.Equal(((new DateOnly(2030, 1, 2), 0), "free"), (key, value));
-        }
+        Assert.Equal(rows, changes[1].Rows!.Count);
+        var row = changes[1].Rows![0];
+        Assert.Equal("""["2030-01-02",0]""", Encoding.UTF8.GetString(row.Key.Span));
+        Assert.True(row.Is<(DateOnly, int), string>("seats", out var key, out var value));
+        Assert.Equal(((new DateOnly(2030, 1, 2), 0), "free"), (key, value));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using HotStuff.Crypto;
 
@@ -12,9 +11,6 @@ internal sealed class SampleFolder(string sample) : IDisposable
     private string Program => Path.Combine(Checkout.OutputOf($"samples/{sample}"), OperatingSystem.IsWindows() ? $"{sample}.exe" : sample);
 
     public SampleProcess Start(params string[] arguments) => new(Program, _directory.Path, arguments);
-
-    public SampleProcess StartWithVariable(string name, string value) =>
-        new(new ProcessStartInfo(Program) { WorkingDirectory = _directory.Path, Environment = { [name] = value } });
 
     /// <summary>
     /// Lets the sample make the keys of its chain, and moves the chain to free ports. A wrong setting makes the sample exit before it
