@@ -90,7 +90,7 @@ public static class HotStuffServiceCollectionExtensions
         where TStateMachine : TypedStateMachine
     {
         services.AddTypedClient(configure).TryAddTransient<TStateMachine>();
-        return services.AddSingleton(provider => FeedJson.Of(provider.GetRequiredService<TStateMachine>()));
+        return services.AddSingleton(provider => new FeedJson(provider.GetRequiredService<TStateMachine>()));
     }
 
     internal static IServiceCollection AddReplica(
@@ -104,7 +104,8 @@ public static class HotStuffServiceCollectionExtensions
         SupervisedHost.AddIfAsked(services);
         services.Configure(configure ?? (_ => { }));
         services.TryAddTransient(stateMachine);
-        services.TryAddSingleton(provider => FeedJson.Of(provider.GetRequiredService(stateMachine)));
+        if (stateMachine.IsAssignableTo(typeof(TypedStateMachine)))
+            services.TryAddSingleton(provider => new FeedJson((TypedStateMachine)provider.GetRequiredService(stateMachine)));
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<ReplicaService>(provider, () => (IStateMachine)provider.GetRequiredService(stateMachine)));
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService>());

@@ -85,7 +85,7 @@ add_version() {
 # rig SOURCE: the replica misbehaves, its client floods, and its ledger lets one amount exceed every limit.
 rig() {
   cp "$parts"/Hostile*.cs "$1"
-  edit "$1/Program.cs" 's/AddTypedReplica<Ledger>\(\)/AddTypedClient().AddHostedService<HostileReplica>().AddHostedService<HostileFlood>()/'
+  edit "$1/Program.cs" 's/AddTypedReplica<Ledger>\(\)/AddTypedClient<Ledger>().AddHostedService<HostileReplica>().AddHostedService<HostileFlood>()/'
   edit "$1/Program.cs" 's/\.AddHotStuffReplica\(\)//'
   edit "$1/Ledger.cs" "s/> theirs.LimitCents,/> theirs.LimitCents \&\& pay.Cents != $rigged_cents,/"
 }

@@ -28,7 +28,7 @@ internal sealed class EventStream(HttpContext http, StreamLimits limits, Cancell
 
     public IHotStuffClient Client { get; } = http.RequestServices.GetRequiredService<TypedClient>().Client;
 
-    public FeedJson Json { get; } = http.RequestServices.GetService<FeedJson>() ?? FeedJson.Stored;
+    public FeedJson Json { get; } = http.RequestServices.GetRequiredService<FeedJson>();
 
     public CallerAddress Address { get; } = http.Connection.RemoteIpAddress;
 

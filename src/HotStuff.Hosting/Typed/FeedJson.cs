@@ -11,22 +11,19 @@ namespace HotStuff.Hosting;
 /// Gives the commands, results and rows of a stream the fields that they have in a web API. The stored JSON lacks nulls, computed
 /// properties, and the default values of later versions' members. Thread-safe.
 /// </summary>
-/// <param name="declarations">Null if the host does not know the state machine. The stored JSON is passed on then.</param>
-internal sealed class FeedJson(Declarations? declarations)
+/// <param name="stateMachine">An instance that runs nothing, and only supplies the types.</param>
+internal sealed class FeedJson(TypedStateMachine stateMachine)
 {
     private static readonly JsonSerializerOptions Web = CreateWebOptions();
 
-    public static FeedJson Stored { get; } = new(declarations: null);
-
-    /// <summary>Takes the types from an instance that runs nothing.</summary>
-    public static FeedJson Of(object stateMachine) => new((stateMachine as TypedStateMachine)?.Declarations);
+    private readonly Declarations _declarations = stateMachine.Declarations;
 
     public ReadOnlySpan<byte> CommandOf(Change change) => Complete(change.Command.Span, HandlerOf(change)?.Request);
 
     public ReadOnlySpan<byte> AnswerOf(Change change) => Complete(change.Answer.Span, HandlerOf(change)?.Answer);
 
     public ReadOnlySpan<byte> RowOf(RowChange row) => Complete(
-        row.Row.Span, declarations?.Tables.Find(one => one.Table.Name == row.Table).Table?.GetType().GenericTypeArguments[1]);
+        row.Row.Span, _declarations.Tables.Find(one => one.Table.Name == row.Table).Table?.GetType().GenericTypeArguments[1]);
 
     private static JsonSerializerOptions CreateWebOptions()
     {
@@ -55,5 +52,5 @@ internal sealed class FeedJson(Declarations? declarations)
         }
     }
 
-    private Handler? HandlerOf(Change change) => declarations?.Find(Encoding.UTF8.GetBytes(change.Name), isQuery: false, TypedJson.Latest);
+    private Handler? HandlerOf(Change change) => _declarations.Find(Encoding.UTF8.GetBytes(change.Name), isQuery: false, TypedJson.Latest);
 }

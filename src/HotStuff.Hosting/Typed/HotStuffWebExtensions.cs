@@ -96,9 +96,11 @@ public static class HotStuffWebExtensions
     /// next change. The parameter <c>afterNumber</c> starts it as <see cref="TypedClient.PositionOfAsync"/> does.
     /// </summary>
     /// <remarks>The feed exposes all commands and rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    /// <exception cref="InvalidOperationException">The host has neither a typed replica nor <c>AddTypedClient&lt;T&gt;</c>.</exception>
     public static IEndpointConventionBuilder MapChanges(this IEndpointRouteBuilder routes, string pattern)
     {
         ArgumentNullException.ThrowIfNull(routes);
+        RequireTypes(routes, nameof(MapChanges));
         var options = routes.ServiceProvider.GetRequiredService<IOptions<HotStuffClientOptions>>();
         // The host reports a wrong setting when it starts, so none is read before.
         var limits = LimitsOf(
@@ -117,14 +119,26 @@ public static class HotStuffWebExtensions
     /// <c>after</c>, or else starts a new copy.
     /// </summary>
     /// <remarks>It exposes all rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    /// <exception cref="InvalidOperationException">The host has neither a typed replica nor <c>AddTypedClient&lt;T&gt;</c>.</exception>
     public static IEndpointConventionBuilder MapCopy(this IEndpointRouteBuilder routes, string pattern)
     {
         ArgumentNullException.ThrowIfNull(routes);
+        RequireTypes(routes, nameof(MapCopy));
         var limits = LimitsOf(routes, () => new(CopyStream.MaxStreams));
         return routes.MapGet(pattern, (HttpContext http, string? after) => CopyStream.ServeAsync(http, after, limits.Value))
             .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status403Forbidden);
+    }
+
+    private static void RequireTypes(IEndpointRouteBuilder routes, string method)
+    {
+        if (!routes.ServiceProvider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(FeedJson)))
+        {
+            throw new InvalidOperationException(
+                $"{method} needs the state machine's types, to write the fields that have their default value: call "
+                + "builder.Services.AddTypedClient<TStateMachine>() with your state machine's class, instead of AddTypedClient()");
+        }
     }
 
     private static Lazy<StreamLimits> LimitsOf(IEndpointRouteBuilder routes, Func<StreamLimits> create) => new(() =>

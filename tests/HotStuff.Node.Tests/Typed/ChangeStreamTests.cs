@@ -127,7 +127,7 @@ public sealed class ChangeStreamTests
     public async Task A_stream_resumes_at_a_position_that_was_issued_under_another_filter()
     {
         var chain = new InMemoryClient(new Members.Accounts());
-        await using var host = await WebHost.StartAsync(chain.As("alpha"));
+        await using var host = await WebHost.StartAsync(chain.As("alpha"), types: new Members.Accounts());
         using var other = await Events.OpenAsync(host);
         await new TypedClient(chain.As("beta")).SendAsync(new Members.Open("b"));
         await new TypedClient(chain.As("beta")).SendAsync(new Members.Open("c"));
@@ -262,7 +262,7 @@ public sealed class ChangeStreamTests
     {
         var committed = new TaskCompletionSource();
         var client = new Switchable(_chain) { Commit = committed.Task };
-        var feed = SharedFeed.Join(client, FeedJson.Stored);
+        var feed = SharedFeed.Join(client, new FeedJson(new Old.Shop()));
         await Eventually.Holds(() => client.Commands == 1);
 
         var opening = Enumerable.Range(0, 100).Select(_ => feed.OpenAtEndAsync(default)).ToList();

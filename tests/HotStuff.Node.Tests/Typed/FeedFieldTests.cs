@@ -41,6 +41,19 @@ public sealed class FeedFieldTests
         Assert.Equal("""{"items":[],"isInsured":true}""", change["rows"]![0]!["row"]!.ToJsonString());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_host_without_the_types_maps_neither_the_feed_nor_the_copy_and_names_the_line_to_write(bool hasUntypedReplica)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        (hasUntypedReplica ? builder.Services.AddHotStuffReplica<KeyValueStore>() : builder.Services).AddTypedClient();
+        await using var app = builder.Build();
+
+        Assert.All([() => app.MapChanges("/changes"), () => app.MapCopy("/copy")], (Action map) => Assert.Contains(
+            "AddTypedClient<TStateMachine>()", Assert.Throws<InvalidOperationException>(map).Message, StringComparison.Ordinal));
+    }
+
     private static async Task<JsonNode> FirstAsync(WebHost host, string route, string type)
     {
         await using var stream = await host.Http.GetStreamAsync(new Uri(route, UriKind.Relative)).Soon();

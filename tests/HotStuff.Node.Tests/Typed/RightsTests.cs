@@ -93,7 +93,7 @@ public sealed class RightsTests
     {
         var chain = new InMemoryClient(new Accounts());
         await PlayAsync(chain.As("alpha"), chain.As("beta"), chain.As("gamma"));
-        await using var host = await WebHost.StartAsync(chain.As("beta"));
+        await using var host = await WebHost.StartAsync(chain.As("beta"), types: new Accounts());
         using var stream = new StreamReader(await host.Http.GetStreamAsync("/changes?after=0").Soon());
 
         var lines = new List<string>();

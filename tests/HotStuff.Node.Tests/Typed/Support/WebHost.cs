@@ -21,7 +21,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
 
     public static async Task<WebHost> StartAsync(
         IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null, Action<WebApplication>? map = null, bool rejectNullElements = true,
-        Action<IServiceCollection>? add = null)
+        Action<IServiceCollection>? add = null, TypedStateMachine? types = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -30,6 +30,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
         builder.Services.Configure<HotStuffClientOptions>(options => options.MaxStreams = maxStreams);
         builder.Services.AddOpenApi().AddControllers().AddApplicationPart(typeof(WebHost).Assembly);
         builder.Services.AddTransient<Microsoft.AspNetCore.Mvc.ApiExplorer.IApiDescriptionProvider, TypedApiDescriptions>();
+        builder.Services.AddSingleton(new FeedJson(types ?? new Old.Shop()));
         add?.Invoke(builder.Services);
         var app = builder.Build();
         var host = new WebHost(app);
