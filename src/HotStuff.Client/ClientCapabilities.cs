@@ -31,6 +31,9 @@ public sealed class ClientCapabilities
     /// <summary>The latest known epoch.</summary>
     internal Func<Epoch> Epoch { get; init; } = () => default;
 
+    /// <summary>The view of the latest known restore or salvage; 0 if there is none.</summary>
+    internal Func<long> History { get; init; } = () => 0;
+
     internal SignedSessions Sessions => SignedSessions.Of(Limits());
 
     /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>

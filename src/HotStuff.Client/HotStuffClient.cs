@@ -43,6 +43,8 @@ public sealed class HotStuffClient : IHotStuffClient
         Runtime = _connection.Runtime,
         Limits = () => _connection.Epochs.Latest.Limits,
         Epoch = () => _connection.Epochs.Latest.Epoch,
+        History = () => _connection.EpochsUpTo(_connection.Links.Latest.Epoch).All
+            .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.View.Number ?? 0,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
         StatusOfQuorum = (timeout, cancellation) =>

@@ -21,6 +21,10 @@ public interface IHotStuffClient : IAsyncDisposable
     /// </remarks>
     ClientCapabilities? Capabilities => null;
 
+    /// <summary>Identifies the chain's history. It is 0 at first, and changes with each restore or salvage.</summary>
+    /// <remarks>Read it after a response, because a client learns it from the replicas.</remarks>
+    long History => ClientCapabilities.Of(this).History();
+
     /// <summary>
     /// Submits a command and returns its result. Concurrent commands execute in any order; to order two, await the first.
     /// </summary>

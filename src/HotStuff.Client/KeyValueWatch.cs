@@ -12,15 +12,17 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
 
     private readonly ChainPoller _poller = new(client) { Topic = new ChangesQuery(prefix, After: default, UpTo: 0).Write() };
+
+    // The history that the place belongs to. A position that names none may be from the chain's first history.
+    private long _history;
     private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
     private bool _hasMore;
     private bool _hasBegun;
     private bool _mayBeAhead;
 
+    /// <summary>Starts after a height of the chain's current history.</summary>
     public KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
-        : this(client, prefix, new WatchPosition(ChangePlace.EndOf(after), History: 0))
-    {
-    }
+        : this(client, prefix, new WatchPosition(ChangePlace.EndOf(after), History: 0)) => _history = client.History;
 
     /// <summary>The position up to which all changes have been returned.</summary>
     public ChangePlace Place { get; private set; } = after.Place;
@@ -45,6 +47,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
                 throw new OtherHistoryException($"the chain has other changes up to height {Place.Height}");
             if (KeyValueChanges.TryReadPage(answer.Span) is { } page)
             {
+                RequireSameHistory();
                 // The poller starts at the genesis height, also after an outage.
                 _mayBeAhead = (_mayBeAhead || _poller.UpTo == Height.Genesis) && _poller.Reached?.Number < Place.Height;
                 if (_mayBeAhead)
@@ -92,6 +95,18 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         Place = isFurther ? reached : Place;
         _hasMore = page.Reached is not null;
         _hasBegun = true;
+    }
+
+    /// <summary>
+    /// The replicas check the history only once the watch knows a block. Until then, any salvage may have given its height to another
+    /// block: a handover shows neither the height that was kept nor how far the lost history went.
+    /// </summary>
+    private void RequireSameHistory()
+    {
+        var history = client.History;
+        if (_last.History == 0 && Place.Height > 0 && history != _history)
+            throw new OtherHistoryException($"after a restore or salvage, height {Place.Height} does not identify a block");
+        _history = history;
     }
 
     /// <summary>Throws if the chain is below the watch, which would otherwise skip all changes up to its place.</summary>

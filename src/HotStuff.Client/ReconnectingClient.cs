@@ -40,6 +40,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Runtime = options.Runtime,
         Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
         Epoch = () => _client?.Capabilities.Epoch() ?? default,
+        History = () => _client?.Capabilities.History() ?? 0,
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
         StatusOfQuorum = (timeout, cancellation) =>

@@ -37,26 +37,34 @@ internal sealed partial class KvCommand
             var output = new Output(pipe, arguments.GetValue(_parent._hex), arguments.GetValue(_positions));
             var options = _parent._credentials.Read(_parent._replicas, arguments) with { ExpectsKeyValueStore = true };
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
-            var start = after ?? new(ChangePlace.EndOf(await KeyValueWatch.NowAsync(client, prefix, cancellationToken)), History: 0);
+            var watch = after is { } given
+                ? new KeyValueWatch(client, prefix, given)
+                : new KeyValueWatch(client, prefix, await KeyValueWatch.NowAsync(client, prefix, cancellationToken));
+            var start = after ?? new(watch.Place, History: 0);
             Console.Error.WriteLine($"hotstuff: watching after {(start.Place.Position == int.MaxValue ? "height" : "position")} {start}");
             try
             {
-                await FollowAsync(client, prefix, start, arguments.GetValue(_count) ?? long.MaxValue, output, cancellationToken);
+                await FollowAsync(client, prefix, watch, start, arguments.GetValue(_count) ?? long.MaxValue, output, cancellationToken);
                 return ExitCode.Ok;
             }
             catch (OtherHistoryException problem)
             {
                 throw new ProblemException(
                     $"the watch is on another history: {problem.Message}. The chain may have been restored from a backup; "
-                    + "discard what the watch has printed, and start again with --after 0",
+                    + "discard what the watch has printed, start again with --after 0 --positions, and resume from those positions",
                     problem);
             }
         }
 
         private static async Task FollowAsync(
-            HotStuffClient client, byte[] prefix, WatchPosition position, long count, Output output, CancellationToken cancellation)
+            HotStuffClient client,
+            byte[] prefix,
+            KeyValueWatch watch,
+            WatchPosition position,
+            long count,
+            Output output,
+            CancellationToken cancellation)
         {
-            var watch = new KeyValueWatch(client, prefix, position);
             for (var left = count; left > 0;)
             {
                 output.RequireReader();

@@ -240,8 +240,16 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
 
     private async Task WatchAsync(SimulatedClient watcher)
     {
-        while (await PersistAsync(watcher.Process, () => _watch!.NextAsync(CancellationToken.None)) is { } changes)
-            _watched.AddRange(changes);
+        try
+        {
+            while (await PersistAsync(watcher.Process, () => _watch!.NextAsync(CancellationToken.None)) is { } changes)
+                _watched.AddRange(changes);
+        }
+        catch (OtherHistoryException) when (_watched.Count == 0 && ClientCapabilities.Of(watcher.Raw).History() != 0)
+        {
+            // A watch that knows no block cannot tell that a salvage has lost nothing.
+        }
+
         // The changes of the key-value store are not in its snapshots, so they are gone once too many replicas have restarted.
         _watch = null;
     }

@@ -32,6 +32,37 @@ public sealed class KeyValueWatchTests
         await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(Watch(restored, new WatchPosition(last.Place, last.History).ToString())));
     }
 
+    [Theory]
+    [InlineData("2")]
+    [InlineData("2.0")]
+    public async Task A_position_without_a_history_is_accepted_only_on_a_chain_that_was_never_salvaged(string after)
+    {
+        await using var chain = await ChainOfAsync(new Chain(), 3);
+        var client = new Salvageable(chain);
+        Assert.Equal(3, Assert.Single(await NextAsync(Watch(client, after))).Place.Height);
+        var early = Watch(client, after);
+
+        client.History = 1;
+
+        await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(early));
+        await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(Watch(client, after)));
+    }
+
+    [Fact]
+    public async Task A_salvaged_chain_is_watched_from_its_start_from_a_position_and_from_a_current_height_until_the_next_salvage()
+    {
+        await using var chain = await ChainOfAsync(new Chain(), 3);
+        var client = new Salvageable(chain) { History = 1 };
+
+        var first = (await NextAsync(Watch(client, "0")))[0];
+        Assert.Equal(2, (await NextAsync(Watch(client, new WatchPosition(first.Place, first.History).ToString())))[0].Place.Height);
+        Assert.Equal(3, (await NextAsync(new KeyValueWatch(client, [], new Height(2))))[0].Place.Height);
+
+        var paused = new KeyValueWatch(client, [], new Height(2));
+        client.History = 2;
+        await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(paused));
+    }
+
     [Fact]
     public async Task A_running_watch_that_has_seen_no_change_notices_another_history()
     {
@@ -83,7 +114,7 @@ public sealed class KeyValueWatchTests
     [InlineData("1.99999999999")]
     public void A_malformed_position_is_rejected(string text) => Assert.Null(WatchPosition.TryParse(text));
 
-    private static KeyValueWatch Watch(InMemoryClient client, string after) => new(client, [(byte)'a'], WatchPosition.TryParse(after)!.Value);
+    private static KeyValueWatch Watch(IHotStuffClient client, string after) => new(client, [(byte)'a'], WatchPosition.TryParse(after)!.Value);
 
     private static async Task<InMemoryClient> ChainOfAsync(Chain chain, int blocks)
     {
@@ -103,16 +134,28 @@ public sealed class KeyValueWatchTests
         }
     }
 
-    private sealed class FirstCheckTimesOut(IHotStuffClient client, bool inStatus) : IHotStuffClient
+    private sealed class FirstCheckTimesOut(IHotStuffClient client, bool inStatus) : Salvageable(client)
     {
         private int _reads;
 
-        public ClientStatistics Statistics => client.Statistics;
-
-        public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        public override Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
             _reads++ == 0 && !inStatus
                 ? throw new HotStuffClientException(ClientFailure.TimedOut, "an outage")
-                : client.ReadAsync(command, cancellationToken);
+                : base.ReadAsync(command, cancellationToken);
+
+        public override Task<IReadOnlyList<NodeStatus?>> StatusAsync(
+            bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+            _reads == 1 ? Task.FromResult<IReadOnlyList<NodeStatus?>>([null]) : base.StatusAsync(includeDigest, timeout, cancellationToken);
+    }
+
+    private class Salvageable(IHotStuffClient client) : IHotStuffClient
+    {
+        public long History { get; set; }
+
+        public ClientStatistics Statistics => client.Statistics;
+
+        public virtual Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+            client.ReadAsync(command, cancellationToken);
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
             client.QueryAsync(query, cancellationToken);
@@ -120,8 +163,8 @@ public sealed class KeyValueWatchTests
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
             client.QueryAsync(query, atLeast, cancellationToken);
 
-        public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-            _reads == 1 ? Task.FromResult<IReadOnlyList<NodeStatus?>>([null]) : client.StatusAsync(includeDigest, timeout, cancellationToken);
+        public virtual Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+            client.StatusAsync(includeDigest, timeout, cancellationToken);
 
         public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();

@@ -59,6 +59,7 @@ public sealed class DisasterRecoveryTests
             Assert.Contains("already exists", (await cluster.RunAsync("backup", backup)).FailedWith(1), StringComparison.Ordinal);
             Assert.Contains("A restore would succeed up to height", (await cluster.RunAsync("drill", backup, "--machine", "kv")).Succeeded(), StringComparison.Ordinal);
             await IncrementAsync(times: 4);
+            var kept = (await cluster.RunAsync("kv", "watch", "n", "--count", "12", "--after", "0")).Succeeded().Split('\n')[11].Split('\t')[0];
             string[] beforeAccident = ["--to-time", TimeProvider.System.GetUtcNow().ToString("O")];
             await IncrementAsync(times: 4);
             if (OperatingSystem.IsLinux())
@@ -80,6 +81,9 @@ public sealed class DisasterRecoveryTests
             (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();
 
             Assert.Equal("13\n", (await cluster.RunAsync("kv", "incr", "n")).Succeeded());
+            var watch = await cluster.RunAsync("kv", "watch", "n", "--count", "1", "--after", kept);
+            Assert.Equal((1, ""), (watch.ExitCode, watch.Output));
+            Assert.Contains($"height {kept} does not identify a block", watch.ErrorLines[^1], StringComparison.Ordinal);
             (await cluster.RunAsync("down")).Succeeded();
             var audit = await Tool.RunAsync("audit", cluster.File("archive"), "--genesis", cluster.File("genesis.json"), "--key-value");
             Assert.Contains("are committed: 13 commands", audit.Succeeded(), StringComparison.Ordinal);
