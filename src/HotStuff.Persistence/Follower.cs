@@ -32,7 +32,7 @@ internal sealed class Follower(StoreClient store)
     }
 
     /// <summary>Fails the current streams.</summary>
-    public void Fail(Exception failure)
+    private void Fail(Exception failure)
     {
         lock (_lock)
         {
@@ -69,9 +69,10 @@ internal sealed class Follower(StoreClient store)
         {
             var events = await EndAsync(EventIndex.All, "", stop);
             var ids = await EndAsync(EventIndex.Ids, "", stop);
+            var history = store.History;
             started.TrySetResult();
             await await Task.WhenAny(
-                FollowDeletionsAsync(events.Deletions, stop), FollowGrowthAsync(events.Position, ids.Position, stop));
+                FollowDeletionsAsync(events.Deletions, stop), FollowGrowthAsync(events.Position, ids.Position, history, stop));
         }
         catch (Exception failure)
         {
@@ -84,7 +85,7 @@ internal sealed class Follower(StoreClient store)
         }
     }
 
-    private async Task FollowGrowthAsync(long offset, long ids, CancellationToken stop)
+    private async Task FollowGrowthAsync(long offset, long ids, long history, CancellationToken stop)
     {
         var (poller, hasMore) = (new ChainPoller(store.Client), false);
         while (true)
@@ -93,6 +94,7 @@ internal sealed class Follower(StoreClient store)
                 upTo => store.Request(EventOperation.Growth, "").Number(offset).Number(ids).Number(upTo.Number).Span.ToArray(),
                 hasMore,
                 stop));
+            store.RequireHistory(history);
             hasMore = growth.Flag();
             while (growth.HasMore)
             {

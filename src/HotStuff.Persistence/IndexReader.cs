@@ -33,6 +33,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         if (subscription is not null)
             await subscription.Started.WaitAsync(cancellation);
         var end = await CheckedAsync(await EndAsync(cancellation));
+        var history = store.History;
         if (index != EventIndex.ById && first - 1 > end.Position)
         {
             throw new InvalidOperationException(
@@ -44,6 +45,8 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             first = (await QueryAsync(Request(EventOperation.Rewind).Number(end.Position).Number(-first), end, cancellation)).Number();
         while (true)
         {
+            // A slow stream may get here long after the follower has woken it.
+            store.RequireHistory(history);
             await foreach (var page in PagesAsync(first, end with { Position = Math.Min(last, end.Position) }, cancellation))
                 yield return page;
             first = Math.Max(first, end.Position + 1);
@@ -67,7 +70,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     public async IAsyncEnumerable<List<IndexEntry>> PagesAsync(
         long first, IndexEnd end, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (isExact, restores) = (index == EventIndex.ById && IsStrict && !isLive, store.Restores);
+        var (isExact, history) = (index == EventIndex.ById && IsStrict && !isLive, store.History);
         first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
         var acrossIds = index is EventIndex.ByTag or EventIndex.All && IsStrict && !isLive ? new DeletionCheck(store, end.Deletions) : null;
         var next = FetchAsync(first);
@@ -80,8 +83,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
                 entries.Add(new(index == EventIndex.ById ? name : id, page.Number(), EventRecord.Read(new WireReader(page.Bytes()))));
             }
 
-            if (store.Restores != restores)
-                throw StoreClient.Restored();
+            store.RequireHistory(history);
             // Deletions remove the oldest events, so a page that has its first number is complete. Rejected events leave gaps too.
             if (isExact && entries.FirstOrDefault()?.Sequence != first && (await EndAsync(cancellation)).Deletions >= first)
                 throw Overtaken();

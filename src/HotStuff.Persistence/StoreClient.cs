@@ -22,7 +22,6 @@ internal sealed class StoreClient
 
     // Lazy, so that invalid settings fail each request with the reason. If a plugin's constructor throws, its callers only time out.
     private readonly Lazy<IHotStuffClient> _client;
-    private int _restores;
 
     private StoreClient(ActorSystem system, StoreSettings settings)
     {
@@ -55,8 +54,8 @@ internal sealed class StoreClient
 
     public TimeProvider Clock { get; }
 
-    /// <summary>How often the chain was restored while this client was connected.</summary>
-    public int Restores => Volatile.Read(ref _restores);
+    /// <inheritdoc cref="IHotStuffClient.History"/>
+    public long History => Client.History;
 
     public CancellationToken Stopped { get; }
 
@@ -79,8 +78,6 @@ internal sealed class StoreClient
     /// <summary>Any other id has no data. Its reads must succeed, because failures open the circuit breaker for all actors.</summary>
     public static bool IsValidId(string? id) => id is not null
         && Utf8.FromUtf16(id, stackalloc byte[EventLimits.NameBytes], out _, out _, replaceInvalidSequences: false) == OperationStatus.Done;
-
-    public static InvalidOperationException Restored() => new("the chain was restored, so offsets may be used again");
 
     public static void RequireAtMost(long limit, long actual, string subject, string unit = "bytes")
     {
@@ -122,10 +119,10 @@ internal sealed class StoreClient
     /// <summary>Throws if the settings or the files that they name are invalid. It does not wait for the replicas.</summary>
     public void Validate() => _ = (Client, Request(EventOperation.End, ""));
 
-    public void NoteRestore()
+    public void RequireHistory(long history)
     {
-        Interlocked.Increment(ref _restores);
-        Follower.Fail(Restored());
+        if (History != history)
+            throw new InvalidOperationException("the chain was restored, so offsets may be used again");
     }
 
     public WireWriter Request(EventOperation operation, string name) => new WireWriter().Number((long)operation)
@@ -175,7 +172,7 @@ internal sealed class StoreClient
     private ReconnectingClient Connect(ClientOptions options, ILoggingAdapter log)
     {
         options.Credentials?.Watch(line => log.Warning("{0}", line), line => log.Info("{0}", line));
-        var client = new ReconnectingClient(options with { HistoryChanged = _ => NoteRestore() });
+        var client = new ReconnectingClient(options);
         Stopped.Register(() => _ = CloseAsync());
         return client;
 

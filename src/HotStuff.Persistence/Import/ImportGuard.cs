@@ -14,14 +14,14 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
     private readonly ConcurrentDictionary<string, long> _early = [];
     private long _version;
 
-    // A count of restores, because a restore may return to the middle of an import.
-    private volatile int _inUseAt = -1;
+    // A history, because a restore may return to the middle of an import.
+    private long _inUseAt = -1;
 
     /// <summary>Throws during an import. <paramref name="hasData"/> tells that the caller has just read data from the space.</summary>
     public async ValueTask CheckAsync(bool hasData, CancellationToken cancellation)
     {
-        var restores = store.Restores;
-        if (isDisabled || _inUseAt == restores)
+        var history = store.History;
+        if (isDisabled || Volatile.Read(ref _inUseAt) == history)
             return;
         var mark = await new ImportMark(store).ReadAsync(cancellation);
         if (mark.Holder.Length > 0)
@@ -34,14 +34,14 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
 
         Volatile.Write(ref _version, mark.Version);
         if (hasData)
-            _inUseAt = restores;
+            Volatile.Write(ref _inUseAt, history);
     }
 
     public async ValueTask CheckRecoveryAsync(string id, bool hasData, CancellationToken cancellation)
     {
         await CheckAsync(hasData, cancellation);
         _early.TryRemove(id, out _);
-        if (!isDisabled && _inUseAt != store.Restores && _early.Count < MaxEarlyIds)
+        if (!isDisabled && Volatile.Read(ref _inUseAt) != store.History && _early.Count < MaxEarlyIds)
             _early[id] = Volatile.Read(ref _version);
     }
 
@@ -54,5 +54,5 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
     }
 
     /// <summary>Call it after a checked write has succeeded.</summary>
-    public void NoteWritten() => _inUseAt = store.Restores;
+    public void NoteWritten() => Volatile.Write(ref _inUseAt, store.History);
 }

@@ -185,9 +185,24 @@ public sealed class RaceTests : IAsyncLifetime
     public async Task A_current_query_fails_if_the_chain_is_restored_meanwhile()
     {
         await (await _app.RecoverAsync("a")).PersistAsync("event");
-        _link.Interrupt(EventOperation.Page, () => Task.Run(StoreClient.Of(_app.System).NoteRestore));
+        _link.Interrupt(EventOperation.Page, () => Task.FromResult(_link.History = 1));
 
         Assert.Contains("restored", (await Assert.ThrowsAnyAsync<Exception>(() => _app.AllAsync(_app.Queries.CurrentAllEvents(null)))).Message);
+    }
+
+    [Fact]
+    public async Task A_live_query_on_the_client_of_the_application_fails_instead_of_continuing_in_a_restored_chain()
+    {
+        var entity = await _app.RecoverAsync("a");
+        await entity.PersistAsync("lost");
+        await using var events = new IndexReader(StoreClient.Of(_app.System), EventIndex.All, "", isLive: true)
+            .ReadAsync(first: 1, long.MaxValue).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync().AsTask().Soon());
+
+        _link.History = 1;
+        await entity.PersistAsync("of another history");
+
+        Assert.Contains("restored", (await Assert.ThrowsAsync<InvalidOperationException>(() => events.MoveNextAsync().AsTask().Soon())).Message);
     }
 
     private int StoredBytes()

@@ -19,6 +19,8 @@ internal sealed class Tap(IHotStuffClient chain) : IHotStuffClient
     /// <summary>Decides when, and how often, a command or query executes. The caller gets the last response.</summary>
     public Func<EventOperation, Func<Task<EventStatus>>, Task> Route { get; set; } = (_, execute) => execute();
 
+    public long History { get; set; }
+
     public int MaxCommandBytes => Chain.MaxCommandBytes;
 
     public ClientStatistics Statistics => Chain.Statistics;
