@@ -26,7 +26,7 @@ internal sealed class HelperRule
         return held;
     }
 
-    /// <summary>Notes what a declaration does not show: where a table is created, and whether a captured parameter changes.</summary>
+    /// <summary>Notes what a declaration does not show: where a table is created, and whether a captured variable changes.</summary>
     public void Add(IOperation operation, ISymbol owner)
     {
         var place = operation.Syntax;
@@ -36,11 +36,17 @@ internal sealed class HelperRule
             _writes.Enqueue((member.ContainingType.OriginalDefinition, $"The table in {Rules.NameOf(member)}", place.GetLocation()));
         }
 
-        var target = (operation as IAssignmentOperation)?.Target ?? (operation as IIncrementOrDecrementOperation)?.Target;
-        if (target is IParameterReferenceOperation { Parameter: { ContainingSymbol.Name: ".ctor" } parameter }
-            && owner is IMethodSymbol { MethodKind: not MethodKind.Constructor })
+        if (operation is IDelegateCreationOperation function && MemberSetTo(function, owner) is { } holder
+            && Mutations.CapturesChangedBy(function).FirstOrDefault() is { } variable)
         {
-            _writes.Enqueue((owner.ContainingType, $"A change of {Rules.NameOf(parameter)}", place.GetLocation()));
+            _writes.Enqueue(
+                (holder.ContainingType.OriginalDefinition, $"A change of {variable.Name} in {Rules.NameOf(holder)}", place.GetLocation()));
+        }
+
+        foreach (var target in owner is IMethodSymbol { MethodKind: not MethodKind.Constructor } ? Mutations.AssignedBy(operation) : [])
+        {
+            if (target is IParameterReferenceOperation { Parameter: { ContainingSymbol.Name: ".ctor" } parameter })
+                _writes.Enqueue((owner.ContainingType, $"A change of {Rules.NameOf(parameter)}", place.GetLocation()));
         }
     }
 
@@ -73,15 +79,6 @@ internal sealed class HelperRule
     };
 
     // The field of a captured parameter, <name>P, is never read-only. A struct can change only if the field that holds it can.
-    private static bool CanChange(IFieldSymbol field) => !field.IsStatic && (IsMutableCollection(field.Type)
+    private static bool CanChange(IFieldSymbol field) => !field.IsStatic && (Mutations.IsMutableCollection(field.Type)
         || (field is { IsReadOnly: false, ContainingType.IsValueType: false } && !field.Name.EndsWith(">P", StringComparison.Ordinal)));
-
-    private static bool IsMutableCollection(ITypeSymbol type) => type is IArrayTypeSymbol || (Rules.NamespaceOf(type), type.Name) switch
-    {
-        ("System.Text", "StringBuilder") or ("System.Collections.Immutable", "Builder") => true,
-        ("System.Collections.Generic", "ICollection" or "IList" or "ISet" or "IDictionary") => true,
-        ("System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent", _) =>
-            type.TypeKind == TypeKind.Class && type.AllInterfaces.Any(one => one.Name == "IEnumerable"),
-        _ => false,
-    };
 }

@@ -19,8 +19,8 @@ internal static class Rules
         "Order, hash code or culture",
         "may differ between replicas: use a table, StringComparer.Ordinal, decimal, or InvariantCulture for numbers and dates");
 
-    public static readonly DiagnosticDescriptor Mutable =
-        Rule(5, "Change outside of the state", "can change without changing the state: use immutable records, and set the row again");
+    public static readonly DiagnosticDescriptor Mutable = Rule(
+        5, "Change outside of the state", "can change without changing the state: use tables of immutable records, and set the row again");
 
     public static readonly DiagnosticDescriptor[] All = [Clock, Random, Outside, Machine, Mutable];
 
@@ -68,9 +68,8 @@ internal static class Rules
         IInterpolationOperation { Parent.Parent: not IConversionOperation { Type.Name: "FormattableString" } } hole
             when HasCulture(hole.Expression.Type) && !IsInvariant(hole.FormatString) =>
             (Machine, $"The text of a {hole.Expression.Type!.Name}"),
-        IAssignmentOperation assignment when Forgotten(assignment.Target) is { } name => (Mutable, name),
-        IIncrementOrDecrementOperation step when Forgotten(step.Target) is { } name => (Mutable, name),
         _ when MemberOf(operation) is { ContainingType: { } type } member && Of(type, member.Name) is { } rule => (rule, NameOf(member)),
+        _ when Mutations.StaticChangedBy(operation) is { } changed => (Mutable, $"The static {changed.Name}"),
         _ => null,
     };
 
@@ -212,10 +211,6 @@ internal static class Rules
             ? type.Name
             : null;
     }
-
-    /// <summary>Detects a write to a static member, which snapshots do not include.</summary>
-    private static string? Forgotten(IOperation target) =>
-        target is IMemberReferenceOperation { Member: { IsStatic: true } member } ? $"The static {member.Name}" : null;
 
     public static DiagnosticDescriptor Rule(
         int number, string title, string? advice = null, DiagnosticSeverity severity = DiagnosticSeverity.Error) => new(

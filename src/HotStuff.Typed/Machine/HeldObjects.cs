@@ -7,7 +7,7 @@ namespace HotStuff.Typed;
 
 /// <summary>
 /// Follows the fields of a state machine into its helper objects, and finds state and settings that are not replicated. It only reads
-/// fields, and calls none of the service's methods.
+/// fields, and calls none of the service's methods. Statics and delegates are left to the analyzer, which sees whether they change.
 /// </summary>
 internal sealed class HeldObjects
 {
@@ -52,10 +52,14 @@ internal sealed class HeldObjects
         (field is { IsInitOnly: false, DeclaringType.IsValueType: false } && !field.Name.EndsWith(">P", StringComparison.Ordinal))
         || IsMutableCollection(value?.GetType() ?? field.FieldType);
 
-    private static bool IsMutableCollection(Type type) => type == typeof(StringBuilder) || type.IsArray
-        || type is { Name: "Builder", Namespace: "System.Collections.Immutable" }
-        || (type is { IsClass: true, Namespace: "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent" }
-            && type.IsAssignableTo(typeof(IEnumerable)));
+    private static bool IsMutableCollection(Type type) => type.IsArray || (type.IsClass && WithBases(type).Any(one =>
+        one == typeof(StringBuilder) || one.FullName == "Microsoft.Extensions.Caching.Memory.MemoryCache" || CanBeCleared(one)
+        || (one.Namespace is "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent"
+            && one.IsAssignableTo(typeof(IEnumerable)))));
+
+    // The Clear of an immutable collection returns another one, and a read-only collection hides it.
+    private static bool CanBeCleared(Type type) => type.Namespace?.Split('.')[0] == "System"
+        && type.GetMethod("Clear", Declared, Type.EmptyTypes) is { IsPublic: true } clear && clear.ReturnType == typeof(void);
 
     private static bool IsSettings(Type type) => type.GetInterfaces().Append(type).Any(one =>
         one.Namespace is "Microsoft.Extensions.Options" or "Microsoft.Extensions.Configuration" or "Microsoft.FeatureManagement"

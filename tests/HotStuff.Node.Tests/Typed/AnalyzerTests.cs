@@ -131,6 +131,45 @@ public sealed class AnalyzerTests
     public async Task Operations_that_depend_on_the_platform_are_found(string statement, string rule) =>
         Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ void Run() {{ {statement} }} }}"));
 
+    [Theory]
+    [InlineData("Seen.Add(1);", "HS0005")]
+    [InlineData("Seen?.Clear();", "HS0005")]
+    [InlineData("Seen[0]++;", "HS0005")]
+    [InlineData("Rates[0] = 1;", "HS0005")]
+    [InlineData("Array.Reverse(Rates);", "HS0005")]
+    [InlineData("Groups[1].Add(1);", "HS0005")]
+    [InlineData("Groups.Remove(1, out _);", "HS0005")]
+    [InlineData("Late.Value.Enqueue(1, 1);", "HS0005")]
+    [InlineData("Box.Value = 1;", "HS0005")]
+    [InlineData("var seen = Seen; seen.Add(1);", "HS0005")]
+    [InlineData("ref var count = ref Count; count++;", "HS0005")]
+    [InlineData("(Count, _) = (1, 2);", "HS0005")]
+    [InlineData("System.Threading.Interlocked.Increment(ref Count);", "HS0005")]
+    [InlineData("int.TryParse(\"1\", out Rates[0]);", "HS0005")]
+    [InlineData("Microsoft.Extensions.Caching.Memory.CacheExtensions.Set(Cache, 1, 1);", "HS0005")]
+    [InlineData("_ = (Seen.Contains(1), Seen[0], Rates.Reverse(), Seen.Append(1), Groups.TryGetValue(1, out _), Fixed.Add(1));", "")]
+    [InlineData("var copy = Seen.ToList(); copy.Add(1); copy.AddRange(Rates); var rate = Rates[0]; rate++;", "")]
+    [InlineData("var seen = Seen; seen = [.. seen]; seen.Add(1);", "")]
+    [InlineData("var fresh = Fresh; fresh.Add(1);", "")]
+    [InlineData("Calls.Add(1); System.Threading.Volatile.Read(ref Count);", "")]
+    public async Task Statics_may_be_read_but_not_changed(string statements, string rule) => Assert.Equal(rule, await FindAsync($$"""
+        class Machine : TypedStateMachine
+        {
+            static int Count;
+            static readonly List<int> Seen = new() { 1 };
+            static readonly int[] Rates = [1];
+            static readonly ImmutableList<int> Fixed = [1];
+            static readonly Lazy<PriorityQueue<int, int>> Late = new();
+            static readonly System.Runtime.CompilerServices.StrongBox<int> Box = new();
+            static readonly System.Diagnostics.Metrics.Counter<int> Calls;
+            static readonly Microsoft.Extensions.Caching.Memory.IMemoryCache Cache;
+            static Machine() { Groups = []; Groups.Add(1, []); }
+            static Dictionary<int, List<int>> Groups { get; }
+            static List<int> Fresh => [];
+            void Run() { {{statements}} }
+        }
+        """));
+
     [Fact]
     public async Task A_pragma_suppresses_an_error() => Assert.Equal(
         "", await FindAsync("\n#pragma warning disable HS0006\nclass Machine : TypedStateMachine { long Run() => new long[1].Sum(); }"));
@@ -208,6 +247,18 @@ public sealed class AnalyzerTests
     [InlineData("readonly Shelf _shelf; class Shelf(Book book) { object Get() => book; } class Book(int count) { int Next() => count++; }", "HS0015")]
     [InlineData("readonly Book _book; class Book(Table<int, int> rows, (int, int) pair) { readonly Book _next; object Get() => (rows, pair); }", "")]
     [InlineData("readonly ILogger<Sum> _log; readonly Func<Sum> _create; int Run() => new Sum().Total++; class Sum { public int Total; }", "")]
+    [InlineData("readonly System.Collections.ObjectModel.Collection<int> _seen;", "HS0015")]
+    [InlineData("readonly PriorityQueue<int, int> _queue;", "HS0015")]
+    [InlineData("readonly ImmutableArray<int>.Builder _seen;", "HS0015")]
+    [InlineData("readonly Microsoft.Extensions.Caching.Memory.IMemoryCache _cache;", "HS0015")]
+    [InlineData("readonly Book _book; class Book : List<int>;", "HS0015")]
+    [InlineData("readonly Book _book; class Book(int count) { int Next() => System.Threading.Interlocked.Increment(ref count); }", "HS0015")]
+    [InlineData("readonly Func<int> _next; Machine() { var count = 0; _next = () => ++count; }", "HS0015")]
+    [InlineData("readonly Action _note; Machine() { var seen = new List<int>(); _note = Note; void Note() => seen.Add(1); }", "HS0015")]
+    [InlineData("readonly Book _book; class Book(int count) { readonly Func<int> _next = () => ++count; }", "HS0015")]
+    [InlineData("readonly Table<int, int> _rows = new(\"a\"); readonly Action<int> _set; Machine(int fee) => _set = key => { var sum = fee; sum++; key++; _rows[key] = sum; };", "")]
+    [InlineData("readonly int _sum; Machine(List<int> fees) { var sum = 0; fees.ForEach(fee => sum += fee); _sum = sum; }", "")]
+    [InlineData("readonly System.Collections.ObjectModel.ReadOnlyCollection<int> _fees; readonly ImmutableList<int> _days; readonly Comparer<int> _order;", "")]
     public async Task Settings_and_the_state_of_helpers_are_found(string members, string rule) =>
         Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ {members} }}"));
 

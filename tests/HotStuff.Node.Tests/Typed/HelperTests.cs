@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using HotStuff.Cluster;
+using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -44,6 +46,32 @@ public sealed class HelperTests
     }
 
     [Fact]
+    public void Every_kind_of_mutable_collection_prevents_the_start()
+    {
+        using var cache = new MemoryCache(new MemoryCacheOptions());
+        object[] collections =
+        [
+            new Collection<int>(), new ObservableCollection<int>(), new PriorityQueue<int, int>(), new Numbers(), cache,
+            new System.Collections.Specialized.NameValueCollection(), new System.Text.Json.Nodes.JsonArray(),
+            ImmutableArray.CreateBuilder<int>(), ImmutableList.CreateBuilder<int>(), ImmutableSortedDictionary.CreateBuilder<int, int>(),
+        ];
+
+        Assert.All(collections, collection => Assert.StartsWith(
+            "Holder: Holder.Helper can change", ((IExplainedMachine)new Holder(collection)).WhyNotReplicated, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Read_only_collections_comparers_metrics_and_delegates_are_accepted()
+    {
+        using var meter = new System.Diagnostics.Metrics.Meter("test");
+        var calls = 0;
+        Func<int> spy = () => ++calls;
+        object helpers = (new Box(new List<int>().AsReadOnly()), new Box(ImmutableList.Create(1)), new Box(Comparer<int>.Default), new Box(meter.CreateCounter<int>("a")), new Box(spy));
+
+        Assert.Null(((IExplainedMachine)new Holder(helpers)).WhyNotReplicated);
+    }
+
+    [Fact]
     public void Immutable_helpers_loggers_cycles_and_the_caches_of_other_packages_are_accepted()
     {
         IReadOnlyList<int> numbers = [1, 2];
@@ -80,6 +108,8 @@ public sealed class HelperTests
     }
 
     private sealed record Box(object Content);
+
+    private sealed class Numbers : List<int>;
 
     private sealed class Ring
     {
