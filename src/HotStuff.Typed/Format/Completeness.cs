@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
@@ -31,28 +30,28 @@ internal static class Completeness
             return Invariant($"its JSON has more than {TypedJson.MaxRowDepth} levels");
         }
 
-        return ProblemIn(request, type, declared: null) is { } problem ? $"${problem}" : null;
+        return ProblemIn(request, type, Annotation.Unknown) is { } problem ? $"${problem}" : null;
     }
 
     /// <summary>Returns the rest of the path, followed by the problem.</summary>
-    private static string? ProblemIn(JsonElement json, JsonTypeInfo type, NullabilityInfo? declared)
+    private static string? ProblemIn(JsonElement json, JsonTypeInfo type, Annotation declared)
     {
         if (json.ValueKind == JsonValueKind.Null)
-            return declared is { ReadState: NullabilityState.NotNull, Type.IsValueType: false } ? " must not be null" : null;
+            return declared.State == NullabilityState.NotNull && !type.Type.IsValueType ? " must not be null" : null;
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
             return null;
         if (type.Kind == JsonTypeInfoKind.Object)
-            return ProblemInRecord(json, SubtypeOf(json, type), declared);
+        {
+            var subtype = SubtypeOf(json, type);
+            return ProblemInRecord(json, subtype, subtype == type ? declared : Annotation.Unknown);
+        }
 
         // A collection with a converter of its own has no element type.
         var element = ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType;
-        if (element is null)
-            return null;
-        var ofElements = declared?.ElementType ?? declared?.GenericTypeArguments.LastOrDefault(argument => argument.Type == element);
-        return ProblemInElements(json, TypeOf(element, type.Options), ofElements);
+        return element is null ? null : ProblemInElements(json, TypeOf(element, type.Options), declared.OfElements(type.Type, element));
     }
 
-    private static string? ProblemInElements(JsonElement collection, JsonTypeInfo type, NullabilityInfo? declared)
+    private static string? ProblemInElements(JsonElement collection, JsonTypeInfo type, Annotation declared)
     {
         if (collection.ValueKind == JsonValueKind.Object)
         {
@@ -66,17 +65,15 @@ internal static class Completeness
             .FirstText();
     }
 
-    private static string? ProblemInRecord(JsonElement record, JsonTypeInfo type, NullabilityInfo? declared)
+    private static string? ProblemInRecord(JsonElement record, JsonTypeInfo type, Annotation use)
     {
-        // Only the place where a tuple is used says whether its parts are nullable.
-        var parts = type.Type.IsAssignableTo(typeof(ITuple)) ? declared?.GenericTypeArguments : null;
-        foreach (var (index, member) in Members.GetOrAdd(type, MembersOf).Index())
+        foreach (var member in Members.GetOrAdd(type, MembersOf))
         {
-            var part = parts?.ElementAtOrDefault(index);
-            var isNullable = part is null ? member.IsNullable : part.ReadState != NullabilityState.NotNull;
+            var declared = member.Declared.In(use);
+            var isNullable = member.AcceptsNull && (!member.IsOfGenericType || declared.State != NullabilityState.NotNull);
             var problem = !record.TryGetProperty(member.Name, out var value) ? (isNullable || member.HasDefault ? null : " is missing")
                 : value.ValueKind == JsonValueKind.Null && isNullable ? null
-                : ProblemIn(value, member.Type, part ?? member.Declared);
+                : ProblemIn(value, member.Type, declared);
             if (problem is not null)
                 return $".{member.Name}{problem}";
         }
@@ -84,26 +81,32 @@ internal static class Completeness
         return null;
     }
 
-    private static JsonTypeInfo SubtypeOf(JsonElement record, JsonTypeInfo type) =>
-        type.PolymorphismOptions is { } subtypes && record.TryGetProperty(subtypes.TypeDiscriminatorPropertyName, out var name)
-            ? TypeOf(RecordTypes.SubtypeNamed(name.ToString(), type), type.Options)
-            : type;
+    private static JsonTypeInfo SubtypeOf(JsonElement record, JsonTypeInfo type)
+    {
+        if (type.PolymorphismOptions is not { } subtypes || !record.TryGetProperty(subtypes.TypeDiscriminatorPropertyName, out var tag))
+            return type;
+        var name = tag.ValueKind == JsonValueKind.Number ? Invariant($"{tag.GetInt32()}") : tag.ToString();
+        return TypeOf(RecordTypes.SubtypeNamed(name, type), type.Options);
+    }
 
     private static JsonTypeInfo TypeOf(Type part, JsonSerializerOptions options) =>
         options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
 
-    // Members of later versions have a converter that rejects them. The serializer itself checks the parameters of a constructor.
+    // Members of later versions have a converter that rejects them.
     private static Member[] MembersOf(JsonTypeInfo type) =>
     [
         .. type.Properties.Where(member => member is { CustomConverter: null, IsExtensionData: false }).Select(member => new Member(
             member.Name,
             TypeOf(member.PropertyType, type.Options),
-            member.AttributeProvider is PropertyInfo property
-                ? new NullabilityInfoContext().Create(property)
-                : new NullabilityInfoContext().Create((FieldInfo)member.AttributeProvider!),
-            member.IsSetNullable,
-            HasDefault: member.AssociatedParameter is not null || member.ShouldSerialize is not null)),
+            Annotation.Of((MemberInfo)member.AttributeProvider!, type.Type),
+            AcceptsNull: member.IsSetNullable,
+            IsOfGenericType: ((MemberInfo)member.AttributeProvider!).DeclaringType!.IsGenericType,
+            HasDefault: member.AssociatedParameter is { } parameter
+                ? parameter.HasDefaultValue || TypedJson.SinceOf(member) > 1
+                : member.ShouldSerialize is not null)),
     ];
 
-    private sealed record Member(string Name, JsonTypeInfo Type, NullabilityInfo Declared, bool IsNullable, bool HasDefault);
+    /// <summary>The serializer accepts null for a type parameter. Only the use of its type says whether that is right.</summary>
+    private sealed record Member(
+        string Name, JsonTypeInfo Type, Annotation Declared, bool AcceptsNull, bool IsOfGenericType, bool HasDefault);
 }

@@ -21,7 +21,13 @@ public sealed class IncompleteRequestTests
     [InlineData("""{"byName":{"a":{"note":"n"}}}""", "$.byName['a'].cents is missing")]
     [InlineData("""{"byNumber":{"1":null}}""", "$.byNumber['1'] must not be null")]
     [InlineData("""{"payment":{"$type":"card"}}""", "$.payment.number is missing")]
-    [InlineData("""{"payment":{"$type":2}}""", "$.payment.cents is missing")]
+    [InlineData("""{"payment":{"$type":-0}}""", "$.payment.cents is missing")]
+    [InlineData("""{"box":{"items":[]}}""", "$.box.value is missing")]
+    [InlineData("""{"box":{"value":null,"items":[]}}""", "$.box.value must not be null")]
+    [InlineData("""{"box":{"value":"a","items":[null]}}""", "$.box.items[0] must not be null")]
+    [InlineData("""{"named":{}}""", "$.named.value is missing")]
+    [InlineData("""{"entry":{"key":"a","value":null}}""", "$.entry.value must not be null")]
+    [InlineData("""{"tags":[null]}""", "$.tags[0] must not be null")]
     public void An_incomplete_request_is_refused_with_its_path(string json, string problem)
     {
         var chain = new Blocks(new Orders(), format: 5);
@@ -37,6 +43,8 @@ public sealed class IncompleteRequestTests
     [InlineData("""{"line":null,"names":null,"notes":[null],"numbers":[null],"documents":[null,{"a":null},[null]]}""")]
     [InlineData("""{"byName":{"a":{"cents":1}},"loose":{"item1":null}}""")]
     [InlineData("""{"byName":{"a":{"cents":1,"note":null,"label":null}},"payment":{"$type":"card","number":"4"}}""")]
+    [InlineData("""{"box":{"value":"a","items":[],"spare":null},"looseBox":{"items":[null]}}""")]
+    [InlineData("""{"keyed":{"lines":[{"item1":1,"item2":null}],"notes":{"1":null}}}""")]
     public void What_the_types_allow_to_be_null_or_absent_is_accepted(string json) =>
         Assert.Equal(AnswerKind.Answer, (AnswerKind)new Blocks(new Orders(), format: 5).Send(nameof(Order), json)[0]);
 
@@ -78,7 +86,27 @@ public sealed class IncompleteRequestTests
         ImmutableSortedDictionary<string, Price>? ByName = null,
         ImmutableSortedDictionary<int, string>? ByNumber = null,
         Payment? Payment = null,
+        Wrapped<string>? Box = null,
+        Wrapped<string?>? LooseBox = null,
+        Named? Named = null,
+        KeyValuePair<string, string>? Entry = null,
+        TagList? Tags = null,
+        Keyed<long>? Keyed = null,
         bool IsRepeated = false) : ICommand<int>;
+
+    public sealed record Wrapped<T>(T Value, ImmutableArray<T> Items, T? Spare);
+
+    public abstract record Valued<T>
+    {
+        public T Value { get; init; } = default!;
+    }
+
+    public sealed record Named : Valued<string>;
+
+    public sealed class TagList : List<string>;
+
+    public sealed record Keyed<TKey>(ImmutableArray<(TKey Id, string? Note)> Lines, ImmutableSortedDictionary<TKey, string?> Notes)
+        where TKey : notnull;
 
     public sealed record Price
     {
@@ -94,7 +122,7 @@ public sealed class IncompleteRequestTests
     }
 
     [JsonDerivedType(typeof(Card), "card")]
-    [JsonDerivedType(typeof(Cash), 2)]
+    [JsonDerivedType(typeof(Cash), 0)]
     public abstract record Payment;
 
     public sealed record Card : Payment
