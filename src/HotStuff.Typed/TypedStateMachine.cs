@@ -180,6 +180,8 @@ public abstract class TypedStateMachine
 
     uint IStoredMachine.TakeWritesChecksum() => _changes.TakeChecksum() ^ State.Retention.TakeChecksum();
 
+    uint IStoredMachine.TakeUncomparedChecksum() => _changes.TakeFeedChecksum();
+
     void IStoredMachine.OnRestored(Height height)
     {
         _undo.Clear();

@@ -6,6 +6,7 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
     private readonly ChangeEncoding _encoding = new(declarations);
     private readonly OldestChanges _oldest = new(state.Store);
     private uint _checksum;
+    private uint _feedChecksum;
 
     /// <summary>Called before each commit with its number in the feed or 0, its cause, its call and its response.</summary>
     public Action<long, ChangeCause, ReadOnlySpan<byte>, ReadOnlySpan<byte>>? Committing { get; set; }
@@ -18,6 +19,7 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
         Committing?.Invoke(state.Clock.LastChange + 1, cause, call, answer);
         Commit();
         var change = state.Format.EncodeChange(_encoding, cause, call, answer);
+        _feedChecksum = Checksum.Append(_feedChecksum, change);
         state.Room.Add(Journal.SizeOf(change));
         state.Format.MakeRoomInFeed(change, cause);
         Journal.Add(state.Store, _oldest, ref state.Clock, change);
@@ -33,6 +35,9 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
 
     /// <inheritdoc cref="IStoredMachine.TakeWritesChecksum"/>
     public uint TakeChecksum() => Interlocked.Exchange(ref _checksum, 0);
+
+    /// <summary>The checksum of the changes since the last call. Only they have timers' results, and writes that change nothing.</summary>
+    public uint TakeFeedChecksum() => Interlocked.Exchange(ref _feedChecksum, 0);
 
     private void Commit()
     {

@@ -37,6 +37,22 @@ public sealed class ChangedRulesTests : IDisposable
         Assert.Equal(107, await new TypedClient(cluster.Client).ReadAsync(new GetPrice()));
     }
 
+    [Theory]
+    [InlineData(119, true)]
+    [InlineData(107, false)]
+    public void A_timers_result_and_a_write_that_changes_nothing_are_in_the_stored_checksum(int result, bool writesAgain)
+    {
+        Assert.NotEqual(ChecksumOf(new Reminders(107, true)), ChecksumOf(new Reminders(result, writesAgain)));
+
+        static uint ChecksumOf(Reminders machine)
+        {
+            var chain = new Blocks(machine, ProtocolLimits.LatestTypedFormat);
+            chain.Send(new Do());
+            chain.Next().Send(new Remind());
+            return ((IStoredMachine)machine).TakeUncomparedChecksum();
+        }
+    }
+
     [Fact]
     public async Task A_new_build_of_a_stored_state_machine_that_changes_only_an_entry_stops()
     {
@@ -302,5 +318,25 @@ public sealed class ChangedRulesTests : IDisposable
     public sealed class DearerPlain : Plain
     {
         protected override byte Price => 119;
+    }
+
+    public sealed record Remind : ICommand<int>;
+
+    private sealed class Reminders(int result, bool writesAgain) : TypedStateMachine
+    {
+        private readonly Table<int, bool> _reminded = new("reminded");
+
+        public string Apply(Do command)
+        {
+            Schedule(Now, new Remind());
+            return "";
+        }
+
+        public int Apply(Remind remind)
+        {
+            if (!_reminded.ContainsKey(0) || writesAgain)
+                _reminded[0] = true;
+            return result;
+        }
     }
 }
