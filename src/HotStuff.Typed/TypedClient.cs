@@ -139,17 +139,20 @@ public sealed class TypedClient
     }
 
     /// <summary>
-    /// Returns the position of the change that has this number now. Call it once for a subscriber that has stored only a number, and
-    /// only if the chain was not restored since: a restored chain gives its numbers to other changes.
+    /// Returns the position of the change that has this number now. Call it once for a subscriber that has stored only a number.
     /// </summary>
-    /// <exception cref="ChangesGoneException">The replicas no longer keep the change, or the chain has not reached the number.</exception>
+    /// <exception cref="ChangesGoneException">
+    /// The replicas do not have the change, or the chain was ever restored or salvaged, which may have given the number to another change.
+    /// </exception>
     public async Task<ChangePosition> PositionOfAsync(long number, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
         ArgumentOutOfRangeException.ThrowIfNegative(number);
         // A query sees this client's commands. Without one, replicas that are behind could deny the change.
         await TickAsync(cancellationToken);
-        return await FindChangeAsync(number, cancellationToken);
+        return number > 0 && _client.History != 0
+            ? throw ChangesGoneException.Ambiguous(number)
+            : await FindChangeAsync(number, cancellationToken);
     }
 
     /// <summary>Reads like <see cref="ReadAsync"/>, and also returns a receipt for a third party.</summary>

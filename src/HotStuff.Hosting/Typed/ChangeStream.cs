@@ -19,7 +19,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
         if (given is null ? afterNumber < 0 : !ChangePosition.TryParse(given, out after))
         {
             const string Detail = "Last-Event-ID and after must be the position of a change, or 0. A plain number does not identify the "
-                + "history: unless the chain was restored since, pass it once as afterNumber, and store the positions from then on";
+                + "history: pass it once as afterNumber, and store the positions from then on";
             return CommandProblems.Of(400, "BadNumber", Detail).ExecuteAsync(http);
         }
 

@@ -138,6 +138,9 @@ public sealed class ChangesGoneException : HotStuffException
 
     internal static ChangesGoneException Dropped(string wanted) => new($"the replicas no longer keep the changes {wanted}");
 
+    internal static ChangesGoneException Ambiguous(long number) =>
+        new($"the chain was restored or salvaged, so the number {number} may stand for another change") { IsOtherHistory = true };
+
     internal static ChangesGoneException OtherHistory(string finding) =>
         new($"{finding}, so it was restored from a backup or is another chain") { IsOtherHistory = true };
 }

@@ -48,6 +48,14 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    public async Task A_stored_number_is_not_converted_on_a_chain_that_was_restored()
+    {
+        var shop = new TypedClient(new OnceRestored((await ShopAsync(changes: 3)).Client));
+
+        Assert.True((await Assert.ThrowsAsync<ChangesGoneException>(() => shop.PositionOfAsync(2))).IsOtherHistory);
+    }
+
+    [Fact]
     public async Task A_stored_number_is_converted_to_its_position_unless_the_chain_has_not_reached_it()
     {
         var shop = await ShopAsync(changes: 3);
@@ -181,6 +189,11 @@ public sealed class ChangeFeedTests
         for (var i = 0; i < changes; i++)
             await shop.SendAsync(new Old.Stock("tea", 1));
         return shop;
+    }
+
+    private sealed class OnceRestored(IHotStuffClient chain) : Switchable(chain), IHotStuffClient
+    {
+        long IHotStuffClient.History => 1;
     }
 
     private sealed class RestoredAfterFirstCommand(IHotStuffClient lost, IHotStuffClient restored) : Switchable(lost), IHotStuffClient
