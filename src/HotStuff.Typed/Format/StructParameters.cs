@@ -5,7 +5,7 @@ namespace HotStuff.Typed;
 
 /// <summary>
 /// Makes a web API treat the parameters of a struct's constructor like those of a class. System.Text.Json skips that constructor and calls
-/// the setters, so a missing property would be zero.
+/// the setters, so it knows neither which properties are optional, nor their defaults.
 /// </summary>
 internal static class StructParameters
 {
@@ -13,13 +13,10 @@ internal static class StructParameters
     {
         foreach (var parameter in SkippedIn(type))
         {
-            if (PropertyOf(type, parameter) is not { Set: { } set, IsExtensionData: false } property)
+            if (!parameter.HasDefaultValue || PropertyOf(type, parameter) is not { Set: { } set, IsExtensionData: false } property)
                 continue;
-            if (!parameter.HasDefaultValue)
-            {
-                property.IsRequired |= !property.IsSetNullable;
-            }
-            else if (TypedJson.DefaultOf(parameter.ParameterType, parameter.DefaultValue) is var value
+            property.IsRequired = false;
+            if (TypedJson.DefaultOf(parameter.ParameterType, parameter.DefaultValue) is var value
                 && !Equals(value, TypedJson.ZeroOf(parameter.ParameterType)))
             {
                 // A generated contract cannot call an init accessor, so the caller must send the value.

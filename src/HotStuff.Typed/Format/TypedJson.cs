@@ -69,6 +69,9 @@ internal static class TypedJson
         {
             foreach (var member in type.Properties.Where(MayBeAbsent))
                 member.IsRequired = false;
+            // The host would fill in a zero, and the replicas would then see a complete request.
+            foreach (var member in type.Properties.Where(IsSetAfterConstruction))
+                member.IsRequired |= !member.IsSetNullable;
             StructParameters.Respect(type);
             AbsentLists.ReadAsEmpty(type, staysAbsent: true);
             AbsentLists.WriteAsEmpty(type);
@@ -174,6 +177,9 @@ internal static class TypedJson
             ? (_, value) => !Equals(value, absent) && !Equals(value, marker)
             : (_, value) => !Equals(value, absent);
     }
+
+    private static bool IsSetAfterConstruction(JsonPropertyInfo member) => member is
+        { Set: not null, AssociatedParameter: null or { IsMemberInitializer: true }, ShouldSerialize: null, IsExtensionData: false };
 
     private static bool MayBeAbsent(JsonPropertyInfo member) => member.AssociatedParameter is { IsMemberInitializer: false } parameter
         && (SinceOf(member) != 1 || (DefaultOf(parameter) is null && parameter.IsNullable));

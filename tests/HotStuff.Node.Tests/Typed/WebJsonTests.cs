@@ -105,7 +105,7 @@ public sealed partial class WebJsonTests
     [InlineData(typeof((int, int)), """{"item1":1,"item2":2}""", ",\"item2\":2")]
     [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"price\":1")]
     [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"count\":1")]
-    public void Generated_contracts_reject_an_incomplete_struct_that_replicas_still_read(Type type, string json, string missing)
+    public void Generated_contracts_reject_an_incomplete_struct(Type type, string json, string missing)
     {
         var web = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = Generated.Default };
         TypedJson.Align(web);
@@ -113,7 +113,17 @@ public sealed partial class WebJsonTests
 
         Assert.NotNull(JsonSerializer.Deserialize(json, type, web));
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(incomplete, type, web));
-        Assert.NotNull(JsonSerializer.Deserialize(incomplete, type, TypedJson.In(1)));
+    }
+
+    [Fact]
+    public void A_web_API_requires_an_init_property_unless_it_is_nullable()
+    {
+        var web = new JsonSerializerOptions(JsonSerializerDefaults.Web);
+        TypedJson.Align(web);
+
+        Assert.Equal(1, JsonSerializer.Deserialize<IncompleteRequestTests.Price>("""{"cents":1}""", web)!.Cents);
+        var problem = Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<IncompleteRequestTests.Price>("{}", web));
+        Assert.Contains("'cents'", problem.Message, StringComparison.Ordinal);
     }
 
     private static async Task<(int Status, string Body)> PostAsync(WebHost host, string route, string json)
