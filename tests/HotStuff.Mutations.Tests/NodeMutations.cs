@@ -182,7 +182,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "src/HotStuff.Typed/Machine/CommandPath.cs",
             "state.IsBusy ||",
             "state.IsMigrating ||",
-            ["nodes: none"],
+            ["nodes: busy"],
             ["Linearizable"]),
         new(
             "a subscriber misses the last part of a large change",

@@ -28,7 +28,11 @@ internal static class NodeHunts
 
     public static IReadOnlyDictionary<string, Action> Searches { get; } = Faults
         .Select(faults => KeyValuePair.Create<string, Action>($"nodes: {faults}", () => Search(faults)))
+        .Append(new("nodes: busy", () => Search("none", Busy)))
         .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
+
+    // Some command then arrives while timers are overdue.
+    private static NodePlan Busy(NodePlan plan) => plan with { Think = TimeSpan.FromMilliseconds(100), Healed = TimeSpan.FromSeconds(5) };
 
     private static bool Has(NodePlan plan, string kind) => plan.Faults.Any(fault => fault.Kind == kind);
 
@@ -52,10 +56,11 @@ internal static class NodeHunts
         }
     }
 
-    private static void Search(string faults)
+    private static void Search(string faults, Func<NodePlan, NodePlan>? adjust = null)
     {
         // These faults are mild, so the unmodified code recovers at once, and waiting for minutes would only take time.
         var spec = new NodeSpec { Faults = faults.Split(','), RecoveryBound = TimeSpan.FromSeconds(20) };
+        spec = spec with { Adjust = adjust ?? spec.Adjust };
         foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation)

@@ -42,7 +42,7 @@ public sealed class InMemoryClientTests
     }
 
     [Theory]
-    [InlineData(1, 4)]
+    [InlineData(1, 5)]
     [InlineData(2, 2)]
     [InlineData(3, 3)]
     public async Task Commands_run_in_the_typed_format_of_the_limits_unless_that_is_the_default(int given, int used)

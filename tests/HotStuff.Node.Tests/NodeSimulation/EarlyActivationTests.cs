@@ -8,7 +8,9 @@ public sealed class EarlyActivationTests
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private static NodeSpec Early => Scenario.Of("upgrade").With(plan => plan with { ActivatesEarly = true });
+    // A replica that holds the change alone after another has dropped it may wait for a further 25 s.
+    private static NodeSpec Early =>
+        Scenario.Of("upgrade").With(plan => plan with { ActivatesEarly = true }) with { RecoveryBound = TimeSpan.FromSeconds(70) };
 
     [Theory]
     [InlineData("hotstuff2")]

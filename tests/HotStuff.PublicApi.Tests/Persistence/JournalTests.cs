@@ -192,7 +192,7 @@ public sealed class JournalTests
 
         Assert.Equal("ok", await entity.PersistAsync("short"));
         Assert.Equal("ok", await entity.RunAsync(actor => actor.SaveSnapshot("state")));
-        Assert.Equal("ok", await entity.PersistAsync(new byte[100_000]));
+        Assert.Equal("ok", await entity.PersistAsync(new byte[300_000]));
 
         Assert.Equal(8, calls);
         Assert.Equal(2, (await app.AllAsync(app.Queries.CurrentAllEvents(null))).Count);

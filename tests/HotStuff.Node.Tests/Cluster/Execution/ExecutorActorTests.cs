@@ -23,7 +23,10 @@ public sealed class ExecutorActorTests : ActorTests
     public void A_snapshot_is_written_while_blocks_are_executed_and_is_abandoned_for_one_of_higher_rank()
     {
         _limits = TestValidators.Limits with { SnapshotBlocks = 16 };
-        var blocks = TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment(7, height)]);
+        // Ranks come from the blocks' digests. The first snapshot must not have the highest.
+        var blocks = Enumerable.Range(1, 100)
+            .Select(client => TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment((ulong)client, height)]))
+            .First(chain => SnapshotRank.Of(chain[15].Id) == 0);
         var actor = Start();
         var (ended, leftOut) = (0, 0);
         Block? inFlight = null;

@@ -50,9 +50,9 @@ public sealed class ShopHostTests : IDisposable
         Assert.Equal((11, 0), (model.Stored.Total, model.Rebuilds));
 
         // After a restore, a subscriber can be ahead of the chain.
-        var ahead = new ReservedItems(restarted.Services.GetRequiredService<TypedClient>()) { Stored = (1000, "3") };
+        var ahead = new ReservedItems(restarted.Services.GetRequiredService<TypedClient>()) { Stored = (1000, "3-0000000000000001") };
         await ProjectOneAsync(restarted, ahead);
-        Assert.Equal((11, "2"), ahead.Stored);
+        Assert.Equal(model.Stored, ahead.Stored);
         await restarted.StopAsync().Soon();
     }
 
