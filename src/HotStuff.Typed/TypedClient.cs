@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
@@ -18,8 +19,7 @@ public sealed class TypedClient
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
-    private readonly ReadWindow _queries;
-    private readonly ReadWindow _orderedReads;
+    private readonly ConcurrentDictionary<Type, (ReadWindow Queries, ReadWindow OrderedReads)> _windows = new();
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -30,9 +30,6 @@ public sealed class TypedClient
         _client = client;
         _clock = ClientCapabilities.Of(client).Clock;
         _submitter = new Submitter(client);
-        var runtime = ClientCapabilities.Of(client).Runtime;
-        _queries = new ReadWindow(ReadWindow.MinOfQueries, runtime.Time, runtime);
-        _orderedReads = new ReadWindow(ReadWindow.MinOfOrderedReads, runtime.Time, runtime);
     }
 
     /// <summary>
@@ -97,7 +94,8 @@ public sealed class TypedClient
         try
         {
             var bytes = BytesOf(query);
-            var read = _queries.RunAsync(() => _client.TryQueryLatestAsync(bytes, cancellationToken), DefaultPatience, cancellationToken);
+            var read = WindowsOf(query).Queries.RunAsync(
+                () => _client.TryQueryLatestAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
             return await read is { } latest
                 ? TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(latest.Result, query, _client).Span)
                 : (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer;
@@ -176,7 +174,8 @@ public sealed class TypedClient
         try
         {
             var bytes = BytesOf(query);
-            var answer = await _queries.RunAsync(() => _client.QueryAsync(bytes, cancellationToken), DefaultPatience, cancellationToken);
+            var answer = await WindowsOf(query).Queries.RunAsync(
+                () => _client.QueryAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
             // An ordered query is retried, and its blocks advance the migration.
             return answer.Result.Span is [(byte)AnswerKind.Migrating]
                 ? (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer
@@ -258,8 +257,8 @@ public sealed class TypedClient
         var reader = ChangeReader.After(_client, new ChangePosition(number - 1, history: 0));
         do
         {
-            if (await reader.NextUpToAsync(height, cancellation) is [var change, ..])
-                return change.Position;
+            if (await reader.PeekUpToAsync(height, cancellation) is { } position)
+                return position;
         }
         while (reader.HasMore);
         throw ChangesGoneException.OtherHistory($"the chain has no change {number}");
@@ -318,13 +317,22 @@ public sealed class TypedClient
         IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
     {
         var bytes = BytesOf(query);
-        var (answer, receipt) = await _orderedReads.RunAsync(
-            () => _submitter.SubmitAsync(bytes, query.GetType().Name, Patience, withReceipt, cancellation), Patience, cancellation);
+        var (answer, receipt) = await WindowsOf(query).OrderedReads.RunAsync(
+            () => _submitter.SubmitAsync(bytes, query.GetType().Name, Patience, withReceipt, CancellationToken.None),
+            Patience,
+            cancellation);
         var body = Responses.BodyOf(answer, query, _client);
         return body.Length < 8
             ? throw Responses.NotTyped()
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
     }
+
+    private (ReadWindow Queries, ReadWindow OrderedReads) WindowsOf(object query) => _windows.GetOrAdd(
+        query.GetType(),
+        static (_, runtime) => (
+            new ReadWindow(ReadWindow.MinOfQueries, int.MaxValue, runtime.Time, runtime),
+            new ReadWindow(ReadWindow.MinOfOrderedReads, ReadWindow.MaxOfOrderedReads, runtime.Time, runtime)),
+        ClientCapabilities.Of(_client).Runtime);
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. CallOf(query)];
 

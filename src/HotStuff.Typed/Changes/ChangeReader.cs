@@ -105,9 +105,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
     /// <inheritdoc cref="NextAsync" path="/exception"/>
     public async Task<List<Change>> NextUpToAsync(Height height, CancellationToken cancellation)
     {
-        var request = _next with { UpTo = height.Number };
-        var answer = await client.QueryAsync(request.Write(), height, cancellation);
-        (var changes, HasMore) = PageOf(await SettleAsync(answer.Result, request, cancellation), request);
+        var changes = await PageUpToAsync(height, cancellation);
         if (changes is [.., var last])
         {
             await AddPartsAsync(last, cancellation);
@@ -116,6 +114,11 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
 
         return changes;
     }
+
+    /// <summary>Returns the position of the next change up to such a height, if any, without fetching the parts of a large one.</summary>
+    /// <inheritdoc cref="NextAsync" path="/exception"/>
+    public async Task<ChangePosition?> PeekUpToAsync(Height height, CancellationToken cancellation) =>
+        await PageUpToAsync(height, cancellation) is [var change, ..] ? change.Position : null;
 
     /// <summary>Keeps replicas below this height from responding to the next query, which would take a command to settle.</summary>
     public void NoteReached(Height height) => _poller.StartAt(height);
@@ -133,6 +136,14 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
         [(byte)AnswerKind.Migrating] => Responses.Migrating(),
         _ => Responses.NotTyped(),
     };
+
+    private async Task<List<Change>> PageUpToAsync(Height height, CancellationToken cancellation)
+    {
+        var request = _next with { UpTo = height.Number };
+        var answer = await client.QueryAsync(request.Write(), height, cancellation);
+        (var changes, HasMore) = PageOf(await SettleAsync(answer.Result, request, cancellation), request);
+        return changes;
+    }
 
     /// <summary>Fetches the rows of a change that has <see cref="RowParts"/>. Such a change is the last one of its page.</summary>
     private async Task AddPartsAsync(Change change, CancellationToken cancellation)
