@@ -183,7 +183,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "state.IsBusy ||",
             "state.IsMigrating ||",
             ["nodes: busy"],
-            ["Linearizable"]),
+            ["Linearizable"]) { FirstSeed = 38 },
         new(
             "a subscriber misses the last part of a large change",
             "src/HotStuff.Typed/Changes/ChangeReader.cs",
