@@ -178,8 +178,9 @@ internal static class TypedJson
             : (_, value) => !Equals(value, absent);
     }
 
-    private static bool IsSetAfterConstruction(JsonPropertyInfo member) => member is
-        { Set: not null, AssociatedParameter: null or { IsMemberInitializer: true }, ShouldSerialize: null, IsExtensionData: false };
+    private static bool IsSetAfterConstruction(JsonPropertyInfo member) =>
+        member is { Set: not null, ShouldSerialize: null, IsExtensionData: false }
+        && member.AssociatedParameter is null or { IsMemberInitializer: true };
 
     private static bool MayBeAbsent(JsonPropertyInfo member) => member.AssociatedParameter is { IsMemberInitializer: false } parameter
         && (SinceOf(member) != 1 || (DefaultOf(parameter) is null && parameter.IsNullable));
