@@ -157,7 +157,8 @@ services:
     depends_on: ["replica-0", "replica-1", "replica-2", "replica-3"]
     healthcheck:
       disable: true
-    command: ["bench", "--genesis", "/keys/genesis.json", "--outstanding", "200", "--duration", "20"]
+    command: ["bench", "--genesis", "/keys/genesis.json", "--client-key", "/keys/client.key", "--grant", "/keys/client.grant",
+      "--outstanding", "200", "--duration", "20"]
     volumes: ["access:/keys:ro"]
 
   prometheus:
@@ -178,7 +179,7 @@ services:
     ports: ["127.0.0.1:3000:3000"]
 
 volumes:
-  # The genesis file, the shared secrets, all nodes' command tokens, and drafts of epochs.
+  # The genesis file, the authority's key, a client's key and grant, the shared secrets, all nodes' command tokens, and drafts of epochs.
   keys:
   # One volume per replica, with its private key, its command token, and copies of the genesis file and the shared secrets.
   key-0:
@@ -186,8 +187,8 @@ volumes:
   key-2:
   key-3:
   key-4:
-  # Copies of the genesis file and the HTTP token, for services that need no private keys. Prometheus and the client keep running during
-  # "down -v", and a volume in use is not removed. If they mounted "keys", the keys would survive while the data is deleted.
+  # Copies of the genesis file, the HTTP token and the client's files, for services that need no replica's key. Prometheus and the client
+  # keep running during "down -v", and a volume in use is not removed. If they mounted "keys", the keys would survive the data.
   access:
   # The secret that the seeds need to join the management cluster, and their command token.
   members:

@@ -21,10 +21,11 @@ within() { for _ in $(seq 60); do "$@" > /dev/null 2>&1 && return 0; sleep 1; do
 container() { $engine ps -a --format '{{.Names}}' | grep -E "^${project}[-_]$1([-_]1)?$"; }
 inside() { $engine exec "$(container "$1")" "${@:2}"; }
 healthy() { inside "$1" healthcheck; }
-put() { inside replica-0 hotstuff kv put "$1" "$2" --genesis /keys/genesis.json; }
-get() { inside replica-0 hotstuff kv get "$1" --genesis /keys/genesis.json --read linearizable | grep -q "$2"; }
+kv() { $compose -p $project run --rm -T operator kv "$@" --dir /keys; }
+put() { kv put "$1" "$2"; }
+get() { kv get "$1" --read linearizable | grep -q "$2"; }
 # No pipe here: the command exits with 1 if the key has no value, which would fail the pipeline.
-has_no_value() { [[ $(inside replica-0 hotstuff kv get "$1" --genesis /keys/genesis.json 2>&1) == *"no value"* ]]; }
+has_no_value() { [[ $(kv get "$1" 2>&1) == *"no value"* ]]; }
 # The number of executed commands according to replica-0, which this script never disturbs.
 commands() { inside replica-0 pbm hotstuff status --json | grep -io '"commands_\?executed": *[0-9]*' | grep -o '[0-9]*$'; }
 makes_progress() { local before after; before=$(commands) && sleep 5 && after=$(commands) && [ "$after" -gt "$before" ]; }
@@ -66,7 +67,8 @@ holds "the metrics are readable with the token" answers replica-1 /metrics 200 "
 holds "a replica cannot send operator commands to another" refuses_commands
 
 say "under load a seed is killed, and comes back"
-$compose -p $project run -d client bench --genesis /keys/genesis.json --rate 200 --duration 3000 --warmup 1 > "$log" 2>&1 || tail -20 "$log"
+$compose -p $project run -d client bench --genesis /keys/genesis.json --client-key /keys/client.key --grant /keys/client.grant \
+  --rate 200 --duration 3000 --warmup 1 > "$log" 2>&1 || tail -20 "$log"
 $engine kill "$(container seed-1)" > /dev/null
 holds "commands are still executed" makes_progress
 holds "the seed is shown as unreachable" within shows replica-1 "seed-1.*unreachable"

@@ -137,7 +137,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     private static ReplicaAddress AddressAt(string host) =>
-        KeyGenerator.Create("hosts", 1, address: index => new ReplicaAddress(host, PortPlan.Default.Of(index))).Genesis.Validators[0].Address;
+        KeyGenerator.Create("hosts", 1, new() { IsOpen = true }, address: index => new ReplicaAddress(host, PortPlan.Default.Of(index))).Genesis.Validators[0].Address;
 
     [Fact]
     public void The_largest_committee_fits_a_genesis_file()

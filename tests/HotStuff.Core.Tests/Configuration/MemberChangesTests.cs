@@ -4,7 +4,7 @@ namespace HotStuff.Configuration.Tests;
 public sealed class MemberChangesTests
 {
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(
-        KeyGenerator.Create("test", 4, address: i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
+        KeyGenerator.Create("test", 4, new() { IsOpen = true }, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
 
     [Fact]
     public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()

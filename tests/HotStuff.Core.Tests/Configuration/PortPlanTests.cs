@@ -37,7 +37,7 @@ public sealed class PortPlanTests
     }
 
     private static PortPlan PlanOf(int replicas, Func<int, ReplicaAddress> addresses) =>
-        PortPlan.Of(KeyGenerator.Create("ports", replicas, address: addresses).Genesis.Validators);
+        PortPlan.Of(KeyGenerator.Create("ports", replicas, new() { IsOpen = true }, addresses).Genesis.Validators);
 
     [Theory]
     [InlineData(0)]

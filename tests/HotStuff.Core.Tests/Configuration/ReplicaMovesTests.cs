@@ -3,7 +3,7 @@ namespace HotStuff.Configuration.Tests;
 public sealed class ReplicaMovesTests
 {
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(
-        KeyGenerator.Create("test", 4, address: i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
+        KeyGenerator.Create("test", 4, new() { IsOpen = true }, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
 
     [Fact]
     public void The_review_shows_the_new_hosts_and_ports_of_replicas_and_observers()

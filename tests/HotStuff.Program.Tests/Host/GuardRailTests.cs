@@ -1,5 +1,7 @@
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Host.Tests;
 
@@ -43,16 +45,18 @@ public sealed class GuardRailTests : IDisposable
     [Fact]
     public void A_log_is_not_appended_to_a_key() => Assert.Throws<IOException>(() => new LogFile(KeyFile, new Cluster.LogFileSettings()));
 
-    [Fact]
-    [Trait("Run", "long")]
-    public async Task A_grant_without_rights_warns_of_administer_and_names_its_last_day()
+    [Theory]
+    [InlineData("", ClientRights.Read | ClientRights.Write)]
+    [InlineData("--scope notes/", ClientRights.Read | ClientRights.Write)]
+    [InlineData("--rights administer", ClientRights.Administer)]
+    public async Task A_grant_administers_only_if_it_says_so_and_names_its_last_day(string options, ClientRights rights)
     {
-        string[] grant = [.. Grant, "--out", _directory.File("alice.grant")];
+        var file = _directory.File("alice.grant");
 
-        var all = await Tool.RunAsync(grant);
+        var result = await Tool.RunAsync([.. Grant, "--out", file, .. options.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
 
-        Assert.Contains("until the end of 2099-12-31 UTC", all.Succeeded(), StringComparison.Ordinal);
-        Assert.Contains("includes administer", Assert.Single(all.ErrorLines), StringComparison.Ordinal);
-        Assert.Empty((await Tool.RunAsync([.. grant, "--rights", "read"])).ErrorLines);
+        Assert.Contains("until the end of 2099-12-31 UTC", result.Succeeded(), StringComparison.Ordinal);
+        Assert.Empty(result.ErrorLines);
+        Assert.Equal(rights, GrantFile.Load(file).Rights);
     }
 }

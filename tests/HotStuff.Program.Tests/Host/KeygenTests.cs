@@ -84,7 +84,7 @@ public sealed class KeygenTests
     {
         using var directory = new TemporaryDirectory();
 
-        (await Tool.RunAsync("keygen", "--hosts", "a.example,b.example,b.example,c.example", "--out", directory.Path)).Succeeded();
+        (await Tool.RunAsync("keygen", "--hosts", "a.example,b.example,b.example,c.example", "--open", "--out", directory.Path)).Succeeded();
 
         var genesis = Genesis.Load(directory.File("genesis.json"));
         Assert.Equal(

@@ -144,17 +144,6 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         Assert.StartsWith($"hotstuff: {key}: 127.0.0.1:{number} cannot be listened on: ", await RefusalAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Operator_commands_from_other_machines_need_a_token_or_certificates()
-    {
-        (await Tool.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
-            $"{FreePorts.BasePort()}")).Succeeded();
-        await File.WriteAllTextAsync(
-            _directory.File("node.conf"), "hotstuff { commands.host = 0.0.0.0, durability = memory, ops.enabled = off, http.enabled = off }");
-
-        Assert.StartsWith("hotstuff: hotstuff.commands.host is '0.0.0.0'; allowed: 127.0.0.1, or any with ", await RefusalAsync("--config", _directory.File("node.conf")), StringComparison.Ordinal);
-    }
-
     [PlatformFact(Needs.Unix)]
     [Trait("Run", "long")]
     public async Task A_data_directory_of_another_chain_is_refused_and_nothing_in_it_is_lost()
@@ -190,7 +179,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     public async Task Peers_that_cannot_be_reached_are_a_line_each_and_no_stack_trace()
     {
         (await Tool.RunAsync(
-            "keygen", "--out", _directory.Path, "--force", "--hosts", "127.0.0.1,no-such-host.invalid,127.0.0.1,127.0.0.1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+            "keygen", "--out", _directory.Path, "--force", "--open", "--hosts", "127.0.0.1,no-such-host.invalid,127.0.0.1,127.0.0.1", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
 
         var lines = await RunsAsync();
 

@@ -42,6 +42,12 @@ public sealed record ChainOptions
     public IReadOnlyList<ChainOwner> Owners { get; init; } = [];
 
     /// <summary>
+    /// Whether the chain is meant to have no authorities, so that every client has all rights. No epoch can change that. A chain with a
+    /// replica on another address than loopback needs either this or authorities, such as <see cref="Owners"/>.
+    /// </summary>
+    public bool IsOpen { get; init; }
+
+    /// <summary>
     /// The version of the rules with which the chain begins, by default 1. <see cref="For"/> sets it. A later version than 1 requires
     /// typed format 4.
     /// </summary>
@@ -60,6 +66,11 @@ public sealed record ChainOptions
     /// <param name="latestVersion">Its <c>LatestVersion</c>.</param>
     public ChainOptions For(string stateMachineName, int latestVersion) =>
         this with { Limits = Limits with { StateMachine = stateMachineName }, StateMachineVersion = latestVersion };
+
+    /// <summary>A host through which other machines would get all rights, although nobody asked for that; null if there is none.</summary>
+    internal string? UnintendedOpenHost(int replicas, Func<int, ReplicaAddress> address) =>
+        IsOpen || LimitsWithOwners().Authorities is not null ? null
+        : Enumerable.Range(0, replicas).Select(i => address(i).Host).FirstOrDefault(host => !HostNames.IsLoopback(host));
 
     /// <summary>The <see cref="Limits"/> with the <see cref="Owners"/>.</summary>
     internal ProtocolLimits LimitsWithOwners() => OwnersFormat.AddTo(

@@ -12,7 +12,10 @@ public static class KeyGenerator
     /// <param name="options">The protocol, signatures and limits; null means <see cref="ChainOptions.Default"/>.</param>
     /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
     /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
-    /// <exception cref="ConfigurationProblemException">The configuration is invalid, or its commands are unsigned.</exception>
+    /// <exception cref="ConfigurationProblemException">
+    /// The configuration is invalid, its commands are unsigned, or a chain for other machines has neither authorities nor
+    /// <see cref="ChainOptions.IsOpen"/>.
+    /// </exception>
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Create(
         string chain,
         int replicas,
@@ -28,9 +31,15 @@ public static class KeyGenerator
                 + "write ChainOptions.Default.Limits with { ... } instead of new ProtocolLimits { ... }");
         }
 
+        if (options.IsOpen && options.LimitsWithOwners().Authorities is not null)
+            throw new ConfigurationProblemException("IsOpen creates a chain without authorities, but Owners or Limits has one");
         if (!options.HasExactQuotas)
             options = options with { Limits = options.LimitsWithOwners().WithDefaultQuotas(), Owners = [] };
-        return CreateInAnyFormat(chain, replicas, options, address, secret);
+        var (genesis, keys) = CreateInAnyFormat(chain, replicas, options, address, secret);
+        return options.UnintendedOpenHost(replicas, i => genesis.Validators[i].Address) is { } host
+            ? throw new ConfigurationProblemException(
+                $"a chain with a replica on {host} needs authorities: set ChainOptions.Owners, or IsOpen to give every client all rights")
+            : (genesis, keys);
     }
 
     /// <summary>

@@ -17,8 +17,12 @@ internal sealed class KeygenCommand : HostCommand
     private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts",
-        "The replicas' host names or addresses, in order, separated by commas; by default all use 127.0.0.1, on different ports",
+        "The replicas' host names or addresses, in order, separated by commas; by default all use 127.0.0.1, on different ports. "
+        + "Other machines need --authorities or --open",
         "HOST,HOST");
+
+    private readonly Option<bool> _open = NewOption.Flag(
+        "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
@@ -54,7 +58,7 @@ internal sealed class KeygenCommand : HostCommand
         : base("keygen", "Creates a new chain's genesis.json (public) and one private key file per replica (mode 0600).")
     {
         Add([_chain, _replicas, _hosts, _basePort, _out, _force, _terms.Protocol, _terms.Leaders, _terms.Signatures, .. _terms.Limits.All]);
-        Add(OptionGroup.Chain, _terms.Owners, _terms.Program, _terms.Version);
+        Add(OptionGroup.Chain, _open, _terms.Owners, _terms.Program, _terms.Version);
         Add(OptionGroup.Ceremony, _distributed, _replica, _exchange, _without, _wait, _epoch, _key);
     }
 
@@ -62,9 +66,9 @@ internal sealed class KeygenCommand : HostCommand
     [
         "hotstuff keygen --replicas 4 --out ./keys",
         "hotstuff keygen --replicas 4 --program publish/Shop.dll --out ./keys",
-        "hotstuff keygen --replicas 4 --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4 --chain payments --out ./keys",
-        "hotstuff keygen --distributed --replica 1 --replicas 4 --hosts a,b,c,d --exchange /mnt/shared/ceremony --out ./keys",
-        "hotstuff keygen --distributed --replica 1 --exchange /mnt/shared/ceremony --out ./keys --without 3",
+        "hotstuff keygen --replicas 4 --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4 --authorities KEY --chain payments --out ./keys",
+        "hotstuff keygen --distributed --replica 1 --replicas 4 --hosts a,b,c,d --authorities KEY --exchange /mnt/ceremony --out ./keys",
+        "hotstuff keygen --distributed --replica 1 --exchange /mnt/ceremony --out ./keys --without 3",
         "hotstuff keygen --distributed --epoch epoch-1.json --key replica-1.key --exchange /mnt/shared/epoch-1",
     ];
 
@@ -84,14 +88,26 @@ internal sealed class KeygenCommand : HostCommand
     private async Task<ChainOptions> NewTermsAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var terms = await _terms.ReadAsync(arguments, arguments.GetValue(_terms.Program), cancellationToken);
-        return terms with { Limits = _terms.Limits.WithQuotas(arguments, terms.Limits), HasExactQuotas = true };
+        terms = terms with
+        {
+            Limits = _terms.Limits.WithQuotas(arguments, terms.Limits),
+            HasExactQuotas = true,
+            IsOpen = arguments.GetValue(_open),
+        };
+        if (terms is { IsOpen: true, Limits.Authorities: not null })
+            throw ProblemException.Usage("--open creates a chain without authorities; it cannot be combined with --authorities or --owner");
+        var replicas = CommonOptions.ReplicasOf(arguments, _replicas, terms.Protocol);
+        return terms.UnintendedOpenHost(replicas, AddressesOf(arguments, replicas)) is { } host
+            ? throw ProblemException.Usage(
+                $"a chain with a replica on {host} needs authorities: pass the public key from 'hotstuff client-key authority.key' "
+                + "as --authorities, or add --open to give every client all rights")
+            : terms;
     }
 
     private int MakeAll(ParseResult arguments, ChainOptions terms)
     {
-        var replicas = CommonOptions.ReplicasOf(arguments, _replicas, terms.Protocol);
-        var addresses = CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas);
-        var (genesis, keys) = KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addresses);
+        var replicas = arguments.GetValue(_replicas);
+        var (genesis, keys) = KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, AddressesOf(arguments, replicas));
 
         var directory = arguments.GetRequiredValue(_out);
         CommonOptions.MakeDirectory(_out.Name, directory);
@@ -165,7 +181,8 @@ internal sealed class KeygenCommand : HostCommand
         var limits = _terms.Limits.All.Except([_terms.Limits.TypedFormat]);
         Option[] terms =
         [
-            _chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Program, _terms.Version, _hosts, _basePort, .. limits,
+            _chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Program, _terms.Version, _hosts, _basePort, _open,
+            .. limits,
         ];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");
@@ -228,8 +245,11 @@ internal sealed class KeygenCommand : HostCommand
     }
 
     private ReplicaAddress AddressOf(ReplicaId replica, ParseResult arguments, int replicas) => replica.Index < replicas
-        ? CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas)(replica.Index)
+        ? AddressesOf(arguments, replicas)(replica.Index)
         : throw ProblemException.Usage($"--replica is '{replica.Index}'; allowed: a whole number from 0 to {replicas - 1}");
+
+    private Func<int, ReplicaAddress> AddressesOf(ParseResult arguments, int replicas) =>
+        CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas);
 
     public static ReplicaId[] LeftOut(string? list) =>
     [

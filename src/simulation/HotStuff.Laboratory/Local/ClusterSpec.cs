@@ -117,7 +117,9 @@ internal sealed record ClusterSpec
     {
         Directory.CreateDirectory(directory.Root);
         var limits = (Owners ? new LocalOwners(directory).AddTo(Limits, Replicas) : Limits) with { StateMachine = Machine };
-        var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = limits };
+        // Other hosts than loopback are network namespaces of this machine.
+        var isOpen = limits.Authorities is null;
+        var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = limits, IsOpen = isOpen };
         var (genesis, keys) = KeyGenerator.Create(
             "local", Replicas, chain, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)));
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));

@@ -67,11 +67,10 @@ internal sealed class ComposeProcesses : IDisposable
     {
         foreach (var volume in _services["keys"].Volumes)
             Directory.CreateDirectory(_volumes.File(volume.Split(':')[0]));
-        // The script keeps an existing chain, and only a container has the user to whom it hands the files.
-        var hosts = Translate("keys", "replica-0,replica-1,replica-2,replica-3");
-        string[] keygen = ["keygen", "--machine", "kv", "--out", _volumes.File("keys"), "--hosts", hosts, "--base-port", $"{_basePort}"];
-        (await Tool.RunAsync(keygen)).Succeeded();
-        var script = "chown() { :; }\n" + Checkout.Read("docker/make-keys");
+        // Only a container has the user to whom the script hands the files, and the services' host names.
+        const string Names = "replica-0,replica-1,replica-2,replica-3";
+        var script = $"chown() {{ :; }}\nhotstuff() {{ '{HotStuffProcess.Program}' \"$@\"; }}\n" + Checkout.Read("docker/make-keys")
+            .Replace(Names, $"{Translate("keys", Names)} --base-port {_basePort}", StringComparison.Ordinal);
         (await FinishAsync(new ProcessStartInfo("sh", ["-c", script]) { WorkingDirectory = _volumes.Path })).Succeeded();
         foreach (var name in _services.Keys.Where(name => File.Exists(TokenOf(name))))
             File.Copy(TokenOf(name), TokenOf(HostOf(name)));

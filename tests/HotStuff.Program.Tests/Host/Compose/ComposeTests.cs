@@ -49,6 +49,7 @@ public sealed class ComposeTests
         await HasMembersAsync(compose, "seed-1", seeds: 2, replicas: 3);
         (await compose.RunAsync("pbm cluster leave -a seed-2:4053")).Succeeded();
 
+        Assert.Contains("grant", (await compose.RunAsync("replica-0 kv put a 1 --dir /keys")).FailedWith(1), StringComparison.Ordinal);
         Assert.Contains("the token is missing or wrong", foreign.FailedWith(2), StringComparison.Ordinal);
         await compose.Nodes["seed-2"].WaitForExitAsync().Soon();
         Assert.Equal(0, compose.Nodes["seed-2"].ExitCode);

@@ -116,7 +116,7 @@ public sealed class PrintedStepTests
 
         follow --hosts a.example --out "bob's site"
         follow --hosts a --kubernetes --out 'my pods'
-        hotstuff keygen --replicas 1 --hosts a.example
+        hotstuff keygen --replicas 1 --hosts a.example --open
         follow --genesis genesis.json --key replica-0.key --out 'my site'
         printf '%s\n' remote/var/lib/hotstuff/install 'my pods/kustomization.yaml' 'my site/a.example/install' | diff - used
         """);

@@ -183,7 +183,7 @@ internal sealed class ProvisionCommand : HostCommand
             limits = limits.WithOwners([new ListedOwner($"{authority}", name, [$"{authority}"], [.. own])]);
         }
 
-        terms = terms with { Limits = _terms.Limits.WithQuotas(arguments, limits), HasExactQuotas = true };
+        terms = terms with { Limits = _terms.Limits.WithQuotas(arguments, limits), HasExactQuotas = true, IsOpen = authority is null };
         return KeyGenerator.Create(arguments.GetRequiredValue(_chain), replicas, terms, addressOf);
     }
 

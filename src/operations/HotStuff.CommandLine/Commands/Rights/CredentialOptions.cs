@@ -8,8 +8,6 @@ namespace HotStuff.CommandLine;
 /// <summary>Client credential options for chains with authorities.</summary>
 internal sealed class CredentialOptions
 {
-    private static readonly CredentialFiles OfFolder = new($"{Deployment.FirstClient}.key", $"{Deployment.FirstClient}.grant");
-
     private readonly Option<string?> _key = NewOption.OptionalText(
         "--client-key", "The client's key file, for a chain that has authorities", "FILE").In(OptionGroup.Connection);
 
@@ -18,14 +16,13 @@ internal sealed class CredentialOptions
 
     public IReadOnlyList<Option> All => [_key, _grant];
 
-    /// <summary>A command that finds its chain in the current folder also uses the client of that folder.</summary>
+    /// <summary>A command that finds its chain in a folder also uses the client of that folder.</summary>
     /// <exception cref="ProblemException">Only one option is given, or the chain has no authorities.</exception>
     public ClientOptions Read(CurrentReplicas replicas, ParseResult arguments)
     {
         var client = replicas.Read(arguments);
-        var usesFolder = client.Genesis.Limits.Authorities is not null && !replicas.IsGiven(arguments)
-            && CommonOptions.FindDirectory() == CommonOptions.WorkingDirectory && File.Exists(OfFolder.Key) && File.Exists(OfFolder.Grant);
-        if ((Files(arguments) ?? (usesFolder ? OfFolder : null)) is not { } files)
+        var folder = client.Genesis.Limits.Authorities is null ? null : replicas.LocalCluster(arguments);
+        if ((Files(arguments) ?? ClientOf(folder)) is not { } files)
             return client;
         _ = AuthoritiesOf(client.Genesis);
         var credentials = files.Load();
@@ -46,6 +43,11 @@ internal sealed class CredentialOptions
         (null, _) => throw ProblemException.Usage($"{_key.Name} is missing; {_grant.Name} needs the key for which it was issued"),
         _ => throw ProblemException.Usage($"{_grant.Name} is missing; {_key.Name} gives no rights without it"),
     };
+
+    private static CredentialFiles? ClientOf(ClusterDirectory? folder) =>
+        folder?.Find($"{Deployment.FirstClient}.key") is { } key && folder.Find($"{Deployment.FirstClient}.grant") is { } grant
+            ? new CredentialFiles(key, grant)
+            : null;
 }
 
 /// <summary>Paths of a client's key and grant.</summary>

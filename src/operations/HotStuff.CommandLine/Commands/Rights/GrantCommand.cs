@@ -10,12 +10,14 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff grant</c>: signs a client's rights offline.</summary>
 internal sealed class GrantCommand : HostCommand
 {
-    private static readonly string[] RightNames = ["read", "write", "administer"];
+    private static readonly string[] DefaultRights = ["read", "write"];
 
     private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, as printed by hotstuff client-key" };
     private readonly Option<string?> _authority = NewOption.OptionalText("--authority", "The authority's key file", "FILE");
     private readonly Option<string?> _name = NewOption.OptionalText("--name", "A human-readable name for the client", "NAME");
-    private readonly Option<string[]> _rights = NewOption.Several("--rights", "The client's rights; by default all", RightNames);
+    private readonly Option<string[]> _rights = NewOption.Several(
+        "--rights", "The client's rights; by default read and write. An administrator can revoke keys", [.. DefaultRights, "administer"]);
+
     private readonly Option<string> _scope = NewOption.Text(
         "--scope",
         "The key prefix that the client may access; empty for all keys. Other state machines may interpret it differently",
@@ -40,7 +42,8 @@ internal sealed class GrantCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff grant KEY --authority admin.key --name alice --rights read,write --scope orders/ --until 2030-12-31",
+        "hotstuff grant KEY --authority admin.key --name alice --scope orders/ --until 2030-12-31",
+        "hotstuff grant KEY --authority admin.key --name admin --rights administer --until 2030-12-31",
     ];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
@@ -52,7 +55,7 @@ internal sealed class GrantCommand : HostCommand
         var file = arguments.GetValue(_out) ?? $"{name}.grant";
         var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
         var authorities = CredentialOptions.AuthoritiesOf(genesis);
-        var names = arguments.IsGiven(_rights) ? arguments.GetRequiredValue(_rights) : RightNames;
+        var names = arguments.IsGiven(_rights) ? arguments.GetRequiredValue(_rights) : DefaultRights;
         var rights = names.Aggregate(ClientRights.None, (all, right) => all | Enum.Parse<ClientRights>(right, ignoreCase: true));
         using var authority = ClientKey.Load(arguments.GetRequiredValue(_authority)!, Pkcs11Hsm.Shared);
         RetiredAuthority.Reject(genesis, authority);
@@ -61,8 +64,6 @@ internal sealed class GrantCommand : HostCommand
         GrantFile.Save(file, grant);
         var where = scope.Length == 0 ? "" : $", within the scope {scope}";
         Console.Out.WriteLine($"{file}: {name} may {string.Join(", ", names)} until the end of {arguments.GetValue(_until)} UTC{where}");
-        if (!arguments.IsGiven(_rights))
-            Console.Error.WriteLine("hotstuff: warning: without --rights, the grant includes administer, the right to revoke keys");
         if (!authorities.Contains(authority.PublicKey.Span))
             Console.Out.WriteLine("the genesis file does not list this authority: the grant is valid only in epochs that list it");
         return Task.FromResult(ExitCode.Ok);
