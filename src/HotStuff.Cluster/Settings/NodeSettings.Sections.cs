@@ -76,7 +76,7 @@ public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, i
 /// <param name="Host">The name or address to listen on.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="Gateway">Whether the port also accepts commands.</param>
-/// <param name="TokenFile">A file with the token for remote callers; null restricts them to the health endpoints.</param>
+/// <param name="TokenFile">A file with the token for the gateway and for remote callers; null: the gateway generates one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
 {
@@ -95,9 +95,9 @@ public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gate
 
 /// <summary>The port for operator commands.</summary>
 /// <param name="Enabled">Whether the node listens there.</param>
-/// <param name="Host">The name or address to listen on. Remote access requires a token or mutual TLS.</param>
+/// <param name="Host">The name or address to listen on.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
-/// <param name="TokenFile">A file with the token that callers must present; null: none.</param>
+/// <param name="TokenFile">A file with the token that callers must present; null: a generated one, unless they need a certificate.</param>
 /// <param name="CertificateFile">The node's certificate in PEM, for TLS; null: no TLS.</param>
 /// <param name="CertificateKeyFile">The certificate's private key in PEM.</param>
 /// <param name="TrustedCertificatesFile">

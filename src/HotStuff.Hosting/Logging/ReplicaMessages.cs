@@ -91,6 +91,9 @@ internal static partial class ReplicaMessages
     [LoggerMessage(27, LogLevel.Information, "listening for HTTP on {Addresses}")]
     public static partial void HttpBound(this ILogger log, string addresses);
 
+    [LoggerMessage(28, LogLevel.Information, "the HTTP gateway requires the token in {File}")]
+    public static partial void GatewayToken(this ILogger log, string file);
+
     [LoggerMessage(
         30,
         LogLevel.Warning,

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
@@ -21,26 +20,26 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
     public NodeMetrics? Metrics => _web?.Metrics;
 
     /// <summary>Finds unusable addresses before the replica joins consensus.</summary>
-    /// <exception cref="SettingsException">An address cannot be bound, or needs authentication.</exception>
+    /// <exception cref="SettingsException">An address cannot be bound.</exception>
     public static void CheckPorts(ReplicaSetup setup, ReplicaAddress own)
     {
         var ports = own.Ports;
         if (setup.Settings.Http is { Enabled: true } http)
             Probe("http", http.Host, http.Port == 0 ? ports.Http : http.Port);
         if (setup.Files.Commands is { } commands && !OperatorPort.IsOptional(setup))
-            Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port, choose: commands.Permitted);
+            Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port);
         if (setup.Settings.Ops is { Enabled: true } ops)
         {
             var key = ListenProblem.HostKey(ops.Host, ops.BindHost);
             Probe("ops", ops.BindHost ?? ops.Host ?? own.Host, ops.Port == 0 ? ports.Ops : ops.Port, key);
         }
 
-        static void Probe(string section, string host, int port, string hostKey = "host", Func<IPAddress[], IPAddress[]>? choose = null)
+        static void Probe(string section, string host, int port, string hostKey = "host")
         {
             try
             {
                 var found = HostAddresses.ToListenOnAsync(host, CancellationToken.None).GetAwaiter().GetResult();
-                foreach (var address in choose?.Invoke(found) ?? found)
+                foreach (var address in found)
                     TcpPort.Bind(address, port).Dispose();
             }
             catch (SocketException exception)
@@ -64,6 +63,8 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
                 var bound = string.Join(", ", services._web.LocalEndPoints);
                 log.HttpBound(bound);
                 log.PageServed(services._web.Address);
+                if (services._web.GeneratedTokenFile is { } tokenFile)
+                    log.GatewayToken(tokenFile);
             }
 
             if (setup.Files.Commands is { } options)

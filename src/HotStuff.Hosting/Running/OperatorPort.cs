@@ -17,7 +17,7 @@ internal static class OperatorPort
     public static bool IsOptional(ReplicaSetup setup) => setup is { Application: not null, Settings.Commands.Port: 0 };
 
     /// <summary>Returns null if the port is optional and in use.</summary>
-    /// <exception cref="SettingsException">The address cannot be bound, or needs authentication.</exception>
+    /// <exception cref="SettingsException">The address cannot be bound.</exception>
     public static async Task<CommandHost?> OpenAsync(
         IOperatedNode node, ReplicaSetup setup, CommandHostOptions options, ILogger log, CancellationToken cancellationToken)
     {

@@ -114,29 +114,23 @@ internal static class SignerToken
     /// <summary>Minimum length, so that a captured proof does not allow guessing the token.</summary>
     public const int MinLength = 16;
 
-    private const int Bytes = 24;
-
-    public static string New() => RandomNumberGenerator.GetHexString(2 * Bytes, lowercase: true);
-
-    /// <summary>
-    /// Finds or creates the token file. Returns null if the file is unwritable, because command lines written for version 0.1.1
-    /// pass no token and must still work.
-    /// </summary>
-    public static string? MakeFile(string keyFile, SignerAddress.Remote address, Action<string> log)
+    /// <summary>Finds or creates the token file.</summary>
+    /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
+    public static string MakeFile(string keyFile, SignerAddress.Remote address, Action<string> log)
     {
         var file = FileBeside(keyFile, address);
         if (File.Exists(file))
             return file;
         try
         {
-            ConfigurationFile.ReplaceSecret(file, Encoding.ASCII.GetBytes(New()));
+            TokenFile.Generate(file);
             log($"created {file}: a node that does not find it beside its genesis file needs a copy (hotstuff.signer.token-file)");
             return file;
         }
         catch (ConfigurationProblemException problem)
         {
-            log($"any user of this machine can request signatures from this signer: pass --token-file, because {problem.Message}");
-            return null;
+            throw new ConfigurationProblemException(
+                $"{problem.Message}; {address} requires a token: pass --token-file, and give the node the same token", problem);
         }
     }
 

@@ -30,11 +30,11 @@ internal sealed class SignerListener : IDisposable
     /// <summary>Empty for a Unix socket.</summary>
     public IReadOnlyList<IPEndPoint> LocalEndPoints => _port?.LocalEndPoints ?? [];
 
-    /// <summary>Starts listening. Certificate and token apply only to TCP; an empty token means none.</summary>
+    /// <summary>Starts listening. Certificate and token apply only to TCP, which requires both.</summary>
     /// <exception cref="ConfigurationProblemException">The address cannot be listened on, or needs a token.</exception>
     public static SignerListener Start(SignerAddress address, OwnCertificate certificate, string token)
     {
-        if (address is SignerAddress.Remote { IsOfThisMachine: false } && token.Length == 0)
+        if (address is SignerAddress.Remote && token.Length == 0)
         {
             throw new ConfigurationProblemException(
                 $"{address} is reachable from other machines, so it requires a token: pass --token-file, and give the node the same token");

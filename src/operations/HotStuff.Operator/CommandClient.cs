@@ -1,13 +1,16 @@
 using System.ComponentModel;
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Operator;
 
 /// <summary>A node's command port, with credentials.</summary>
 /// <param name="Host">Its name or address.</param>
 /// <param name="Port">Its command port.</param>
-/// <param name="Token">Optional access token.</param>
+/// <param name="Token">The access token; null for none, or for the one that a node on this machine has generated.</param>
 /// <param name="Security">The certificates; null: no TLS.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
@@ -86,7 +89,7 @@ public sealed class CommandClient : IAsyncDisposable
             if (endpoint.Security is { } security)
                 stream = await security.AsCallerAsync(stream, endpoint.Host, bound.Token);
             var client = new CommandClient(endpoint, socket, stream);
-            await client.GreetAsync(bound.Token);
+            await client.GreetAsync(endpoint.Token, bound.Token);
             return client;
         }
         catch (Exception problem) when (IsOfConnection(problem, cancellation))
@@ -148,20 +151,38 @@ public sealed class CommandClient : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _stream.DisposeAsync();
 
-    private async Task GreetAsync(CancellationToken cancellation)
+    private async Task GreetAsync(string? token, CancellationToken cancellation)
     {
         await _frames.WriteAsync<CallerMessage>(
-            new CallerMessage.Hello(CallerMessage.CurrentVersion, _endpoint.Token), FrameChannel.MaxCallerFrame, cancellation);
+            new CallerMessage.Hello(CallerMessage.CurrentVersion, token), FrameChannel.MaxCallerFrame, cancellation);
         switch (await ReadAsync(ConnectBound, cancellation))
         {
             case NodeMessage.Welcome welcome:
                 (Name, Chain) = (ResultText.Clean(welcome.Name), welcome.Chain is { } chain ? ResultText.Clean(chain) : null);
                 ChainId = welcome.ChainId;
                 break;
+            case NodeMessage.Refusal { Challenge: { } challenge } when token is null && ReplicaTls.IsOnThisMachine(_socket):
+                await GreetAsync(Answer(challenge), cancellation);
+                break;
             case NodeMessage.Refusal refusal:
                 throw new CommandConnectionException($"{_endpoint} rejected the connection: {ResultText.Clean(refusal.Message)}");
             default:
                 throw new InvalidDataException("not a valid response");
+        }
+    }
+
+    private string Answer(TokenChallenge challenge)
+    {
+        try
+        {
+            return challenge.Answer((IPEndPoint)_socket.RemoteEndPoint!);
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            throw new CommandConnectionException(
+                $"{_endpoint} requires its token, so run pbm as the node's user, or pass a copy as --token-file: "
+                + ResultText.Clean(problem.Message),
+                problem);
         }
     }
 

@@ -1,16 +1,15 @@
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Text;
 using HotStuff.Cluster;
+using HotStuff.Crypto;
 using HotStuff.Transport;
 
 namespace HotStuff.Operator;
 
 /// <summary>Server of the operator command port.</summary>
 /// <remarks>
-/// It listens beyond loopback only with authentication, and serves nothing before that succeeds. Bad input closes only its own connection.
+/// Every caller needs a token or a certificate, and is served nothing before it has shown them. Bad input closes only its own connection.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandHost : IAsyncDisposable
@@ -19,19 +18,19 @@ public sealed class CommandHost : IAsyncDisposable
     private readonly CommandCatalog _catalog;
     private readonly OperatorContext _context;
     private readonly TcpPort _port;
-    private readonly byte[]? _tokenDigest;
+    private readonly NodeToken? _generated;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConnectionLimit<Caller> _connections;
     private readonly Task _accepting;
     private int _isDisposed;
 
-    private CommandHost(CommandHostOptions options, CommandCatalog catalog, OperatorContext context, TcpPort port)
+    private CommandHost(CommandHostOptions options, CommandCatalog catalog, OperatorContext context, TcpPort port, NodeToken? generated)
     {
         _options = options;
         _catalog = catalog;
         _context = context;
         _port = port;
-        _tokenDigest = options.Token is { } token ? SHA256.HashData(Encoding.UTF8.GetBytes(token)) : null;
+        _generated = generated;
         _connections = new(options.MaxConnections, caller => !caller.Session.IsBusy, caller => caller.Socket.Dispose())
         {
             Rank = caller => caller.Session.IdleSince,
@@ -48,22 +47,28 @@ public sealed class CommandHost : IAsyncDisposable
     public int Connections => _connections.Open.Count();
 
     /// <summary>Starts listening.</summary>
-    /// <exception cref="SettingsException">The address is unusable, or is not loopback and authentication is off.</exception>
+    /// <exception cref="SettingsException">The address is unusable.</exception>
+    /// <exception cref="ConfigurationProblemException">The options have no credentials, and no token can be written.</exception>
     public static async Task<CommandHost> StartAsync(
         CommandHostOptions options, CommandCatalog catalog, OperatorContext context, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
+        var node = context.Member as IOperatedNode;
+        var hasCredentials = options.Token is not null || options.Security is { AsksForCertificate: true };
+        var generated = hasCredentials ? null : NodeToken.Open(node?.DataDirectory, TokenChallenge.Section);
         try
         {
-            var addresses = options.Permitted(await HostAddresses.ToListenOnAsync(options.Host, cancellation));
-            var port = TcpPort.Listen(addresses, options.Port, backlog: 64);
-            if (context.Member is IOperatedNode node && options.Security is { } security)
+            var port = TcpPort.Listen(await HostAddresses.ToListenOnAsync(options.Host, cancellation), options.Port, backlog: 64);
+            if (node is not null && options.Security is { } security)
                 ExpiryMetric.Fill(node.Expiries, security.Expirable);
-            return new CommandHost(options, catalog, context, port);
+            return new CommandHost(options, catalog, context, port, generated);
         }
-        catch (SocketException exception)
+        catch (Exception exception)
         {
-            throw ListenProblem.Of("commands", "host", options.Host, options.Port, exception);
+            generated?.Dispose();
+            if (exception is SocketException cause)
+                throw ListenProblem.Of("commands", "host", options.Host, options.Port, cause);
+            throw;
         }
     }
 
@@ -77,6 +82,7 @@ public sealed class CommandHost : IAsyncDisposable
         await _accepting;
         await _connections.WhenRemoved();
         _stop.Dispose();
+        _generated?.Dispose();
         _options.Security?.Dispose();
     }
 
@@ -88,7 +94,7 @@ public sealed class CommandHost : IAsyncDisposable
             return;
         }
 
-        var session = new CommandSession(_options, _tokenDigest, _catalog, _context, remote.ToString());
+        var session = new CommandSession(_options, _generated, _catalog, _context, remote.ToString());
         _connections.Serve(new Caller(socket, session), () => ServeAsync(socket, session));
     }
 

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Net;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 
@@ -15,7 +14,7 @@ public sealed record CommandHostOptions
     /// <summary>The port, 0 to 65535; 0 lets the system choose.</summary>
     public required int Port { get; init; }
 
-    /// <summary>The required access token, or null.</summary>
+    /// <summary>The required access token. Null: the host generates one, unless callers need a certificate.</summary>
     public string? Token { get; init; }
 
     /// <summary>The certificates; null: no TLS. Owned by the <see cref="CommandHost"/>.</summary>
@@ -51,7 +50,7 @@ public sealed record CommandHostOptions
         if (settings.TrustedCertificatesFile is not null && settings.CertificateFile is null)
             throw Missing(
                 "certificate-file", "the node's certificate, because client certificates (trusted-certificates-file) require TLS");
-        var options = new CommandHostOptions
+        return new CommandHostOptions
         {
             Host = settings.Host,
             Port = settings.Port == 0 ? port : settings.Port,
@@ -60,23 +59,6 @@ public sealed record CommandHostOptions
                 ? null
                 : CommandSecurity.Load(settings.CertificateFile, settings.CertificateKeyFile, settings.TrustedCertificatesFile),
         };
-        // Only an IP address can be checked here. A host name is resolved and checked when the port opens.
-        if (IPAddress.TryParse(settings.Host, out var address))
-            _ = options.Permitted([address]);
-        return options;
-    }
-
-    /// <summary>The host's addresses that may be listened on. Without authentication, those are only the loopback addresses.</summary>
-    /// <exception cref="SettingsException">The first address needs authentication.</exception>
-    internal IPAddress[] Permitted(IPAddress[] addresses)
-    {
-        if (Token is not null || Security is { AsksForCertificate: true })
-            return addresses;
-        if (IPAddress.IsLoopback(addresses[0]))
-            return Array.FindAll(addresses, IPAddress.IsLoopback);
-        throw new SettingsException(
-            $"hotstuff.commands.host is '{Host}'; allowed: 127.0.0.1, or any with hotstuff.commands.token-file or "
-            + "hotstuff.commands.trusted-certificates-file");
     }
 
     private static SettingsException Missing(string key, string allowed) => new($"hotstuff.commands.{key} is empty; allowed: {allowed}");

@@ -1,14 +1,16 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Cluster;
+using HotStuff.Transport;
 
 namespace HotStuff.Operator;
 
 /// <summary>One operator's connection.</summary>
 internal sealed class CommandSession(
-    CommandHostOptions options, byte[]? tokenDigest, CommandCatalog catalog, OperatorContext context, string caller)
+    CommandHostOptions options, NodeToken? generated, CommandCatalog catalog, OperatorContext context, string caller)
 {
     private long _idleSince = options.TimeProvider.GetTimestamp();
     private volatile bool _isBusy;
@@ -19,13 +21,13 @@ internal sealed class CommandSession(
     public long IdleSince => Volatile.Read(ref _idleSince);
 
     /// <summary>Serves the connection. No behaviour of the peer makes it throw.</summary>
-    public async Task RunAsync(Stream stream, CancellationToken stop)
+    public async Task RunAsync(NetworkStream stream, CancellationToken stop)
     {
         try
         {
             await using var secured = await SecureAsync(stream, stop);
             var frames = new FrameChannel(secured, FrameChannel.MaxCallerFrame);
-            if (!await IsWelcomeAsync(frames, stop))
+            if (!await IsWelcomeAsync(frames, stream.Socket, stop))
                 return;
             while (await frames.ReadAsync<CallerMessage>(options.IdleBound, options.MessageBound, options.TimeProvider, stop)
                     is CallerMessage.Run run
@@ -50,12 +52,23 @@ internal sealed class CommandSession(
         return await security.AsNodeAsync(stream, why => context.Log.Note($"an operator at {caller} was rejected: {why}"), bound.Token);
     }
 
-    private async Task<bool> IsWelcomeAsync(FrameChannel frames, CancellationToken stop)
+    private async Task<bool> IsWelcomeAsync(FrameChannel frames, Socket socket, CancellationToken stop)
     {
-        if (await frames.ReadAsync<CallerMessage>(options.MessageBound, options.MessageBound, options.TimeProvider, stop)
-            is not CallerMessage.Hello hello)
+        // Null only if the caller has shown a certificate.
+        var expected = generated?.Value ?? options.Token;
+        var hello = await ReadHelloAsync(frames, stop);
+        if (hello is { Token: null } && generated is not null && ReplicaTls.IsOnThisMachine(socket))
+        {
+            var challenge = TokenChallenge.For(generated);
+            var missing = $"the token is missing (--token-file {generated.File})";
+            await WriteAsync(frames, new NodeMessage.Refusal(missing, IsUsage: true, challenge), stop);
+            expected = challenge.ProofOf(generated.Value, (IPEndPoint)socket.LocalEndPoint!);
+            hello = await ReadHelloAsync(frames, stop);
+        }
+
+        if (hello is null)
             return false;
-        var refusal = tokenDigest is not null && !IsToken(hello.Token) ? "the token is missing or wrong (--token-file)"
+        var refusal = expected is not null && !AreEqual(hello.Token ?? "", expected) ? "the token is missing or wrong (--token-file)"
             : hello.Version != CallerMessage.CurrentVersion
                 ? $"the program speaks version {hello.Version} of operator commands; allowed: {CallerMessage.CurrentVersion}"
             : null;
@@ -66,9 +79,13 @@ internal sealed class CommandSession(
         return refusal is null;
     }
 
+    private async Task<CallerMessage.Hello?> ReadHelloAsync(FrameChannel frames, CancellationToken stop) =>
+        await frames.ReadAsync<CallerMessage>(options.MessageBound, options.MessageBound, options.TimeProvider, stop)
+            as CallerMessage.Hello;
+
     // Compare digests, so that timing does not reveal the length.
-    private bool IsToken(string? shown) =>
-        CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(shown ?? "")), tokenDigest);
+    private static bool AreEqual(string shown, string expected) => CryptographicOperations.FixedTimeEquals(
+        SHA256.HashData(Encoding.UTF8.GetBytes(shown)), SHA256.HashData(Encoding.UTF8.GetBytes(expected)));
 
     /// <summary>Returns false if the connection must close.</summary>
     private async Task<bool> AnswerAsync(FrameChannel frames, string?[] words, CancellationToken stop)

@@ -52,6 +52,9 @@ public sealed class WebServer : IAsyncDisposable
 
     internal IEnumerable<string> LocalEndPoints => _application.Urls.Select(url => url.Split("://")[^1]);
 
+    /// <summary>Null if the settings name the token, or the gateway is off.</summary>
+    internal string? GeneratedTokenFile => _files.Generated?.File;
+
     internal NodeMetrics? Metrics => _metrics.Metrics;
 
     /// <summary>Starts the server, and returns once it listens.</summary>
@@ -83,6 +86,8 @@ public sealed class WebServer : IAsyncDisposable
     {
         ExpiryMetric.Fill(node.Expiries, files.Expirable);
         settings = settings with { Port = port };
+        if (gateway is not null)
+            files = files.WithToken(node.DataDirectory);
         var application = await CreateAsync(settings, files, $"{node.Self}", node.Genesis.Limits.MaxCommandBytes, time, cancellation);
         var observer = new NodeObserver(node, time);
         var feed = new LiveFeed(node, observer, time, application.Lifetime.ApplicationStopping);
@@ -154,6 +159,7 @@ public sealed class WebServer : IAsyncDisposable
         _metrics.Dispose();
         if (_gateway is not null)
             await _gateway.DisposeAsync();
+        _files.Generated?.Dispose();
         _files.Credentials?.Dispose();
         _files.Certificate?.Dispose();
     }
@@ -249,7 +255,7 @@ public sealed class WebServer : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Declares the token optional, since local callers need none.</summary>
+    /// <summary>Declares the token optional, since local callers need it only for the gateway.</summary>
     private static void DescribeToken(OpenApiDocument document)
     {
         const string Token = "token";
@@ -259,7 +265,8 @@ public sealed class WebServer : IAsyncDisposable
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
-            Description = "The token in hotstuff.http.token-file. Not needed for local callers or health checks.",
+            Description = "The token in hotstuff.http.token-file, or else in the data directory's http.token. "
+                + "Health checks do not need it, and local callers only for /kv and /commands.",
         };
         document.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Token, document)] = [] }, []];
     }

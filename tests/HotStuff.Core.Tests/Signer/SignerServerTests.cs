@@ -330,17 +330,15 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(_chain.Signers[2].SignShare(complaint), _signer.SignShare(complaint));
     }
 
-    /// <summary>A key in a read-only directory is common in containers, and existing command lines must keep working.</summary>
-    [PlatformFact(Needs.Ecdsa)]
-    public async Task A_signer_that_cannot_write_a_token_continues_without_one_and_warns()
+    [Fact]
+    public void A_signer_that_cannot_write_its_token_does_not_start()
     {
         var address = FreePort();
         Directory.CreateDirectory(_directory.File($"signer-{address.Port}.token"));
-        _server = Serve(address);
 
-        _signer = await OpenAsync(AccessTo(address));
+        var problem = Assert.Throws<ConfigurationProblemException>(() => Serve(address));
 
-        Assert.Contains(_log, line => line.StartsWith("any user of this machine can request signatures from this signer", StringComparison.Ordinal));
+        Assert.Contains("requires a token: pass --token-file", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,6 +37,20 @@ public sealed class OperatorPortTests : IDisposable
     }
 
     [Fact]
+    public async Task A_service_requires_the_token_in_its_data_directory_and_never_logs_it()
+    {
+        using var host = NewHost();
+        await host.StartAsync();
+        IOperatedNode node = host.Services.GetRequiredService<ReplicaService>().Replica!.Node;
+        var token = await File.ReadAllTextAsync(Path.Combine(node.DataDirectory!, "commands.token"));
+
+        await using var client = await CommandClient.ConnectAsync(new CommandEndpoint("127.0.0.1", Port, token));
+
+        await Assert.ThrowsAsync<CommandConnectionException>(() => CommandClient.ConnectAsync(new("127.0.0.1", Port, "a-guess")));
+        Assert.DoesNotContain(host.Services.GetRequiredService<LogLines>().All, line => line.Text.Contains(token, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_replica_finishes_its_stop_although_the_hosts_shutdown_timeout_is_used_up()
     {
         using var host = NewHost();

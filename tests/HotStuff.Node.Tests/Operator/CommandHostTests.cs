@@ -156,20 +156,6 @@ public sealed class CommandHostTests
         Assert.StartsWith($"127.0.0.1:{host.Port} cannot be reached: ", problem.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("0.0.0.0")]
-    [InlineData("::")]
-    public async Task Listening_beyond_loopback_requires_authentication(string address)
-    {
-        var problem = await Assert.ThrowsAsync<SettingsException>(() => TestHost.StartAsync(options => options with { Host = address }));
-
-        Assert.Equal(
-            $"hotstuff.commands.host is '{address}'; allowed: 127.0.0.1, or any with hotstuff.commands.token-file or hotstuff.commands.trusted-certificates-file",
-            problem.Message);
-        await using var host = await TestHost.StartAsync(options => options with { Host = "0.0.0.0", Token = "word" });
-        await using var client = await host.ConnectAsync("word");
-    }
-
     [Fact]
     public async Task A_port_in_use_gives_a_one_line_error_that_names_the_key()
     {

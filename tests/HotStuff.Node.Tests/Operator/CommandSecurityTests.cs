@@ -112,12 +112,15 @@ public sealed class CommandSecurityTests : IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
-    public async Task Trusted_certificates_are_enough_to_listen_beyond_this_machine_and_a_certificate_of_the_node_alone_is_not()
+    public async Task A_certificate_of_the_node_alone_does_not_replace_the_token()
     {
-        await using var host = await StartAsync(options => options with { Host = "0.0.0.0" });
-        using var security = Load("node", trusted: null);
+        await using var host = await TestHost.StartAsync(options => options with { Security = Load("node", trusted: null) });
+        using var security = Load(null, "trusted.pem");
 
-        await Assert.ThrowsAsync<Cluster.SettingsException>(() => TestHost.StartAsync(options => options with { Host = "0.0.0.0", Security = security }));
+        await using var owner = await host.ConnectAsync(security: security);
+        var problem = await Assert.ThrowsAsync<CommandConnectionException>(() => host.ConnectAsync("a-guess", security));
+
+        Assert.Contains("the token is missing or wrong", problem.Message, StringComparison.Ordinal);
     }
 
     [PlatformFact(Needs.Ecdsa)]

@@ -10,11 +10,11 @@ public sealed class HostileCallerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
-    private const string Hello = """{"kind":"hello","version":1,"token":null}""";
+    private const string Hello = """{"kind":"hello","version":1,"token":"word"}""";
 
     private TestHost _host = null!;
 
-    public async Task InitializeAsync() => _host = await TestHost.StartAsync(options => options with { MaxConnections = 4 });
+    public async Task InitializeAsync() => _host = await TestHost.StartAsync(options => options with { MaxConnections = 4, Token = "word" });
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
@@ -66,7 +66,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
 
     [Fact]
     public async Task A_caller_with_another_version_is_told_the_allowed_version() => Assert.Contains(
-        "speaks version 2 of operator commands; allowed: 1", await EndsAsync(Frame("""{"kind":"hello","version":2,"token":null}""")), StringComparison.Ordinal);
+        "speaks version 2 of operator commands; allowed: 1", await EndsAsync(Frame("""{"kind":"hello","version":2,"token":"word"}""")), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(0)]
@@ -118,7 +118,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
             await ReadUntilAsync(watching[^1], "line");
         }
 
-        await Assert.ThrowsAsync<CommandConnectionException>(() => _host.ConnectAsync());
+        await Assert.ThrowsAsync<CommandConnectionException>(() => _host.ConnectAsync("word"));
 
         foreach (var stream in watching)
             await stream.DisposeAsync();
@@ -214,7 +214,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
 
     private async Task StillServesAsync()
     {
-        await using var client = await _host.ConnectAsync();
+        await using var client = await _host.ConnectAsync("word");
         Assert.Equal("info", ResultText.Lines((await client.RunAsync(["log", "level"], _ => { }))!).First());
     }
 }

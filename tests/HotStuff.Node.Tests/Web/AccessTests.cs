@@ -54,11 +54,37 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_caller_from_this_machine_may_use_everything_under_its_names()
+    public void A_caller_from_this_machine_may_read_the_status_under_its_names()
     {
         foreach (var name in (string[])["localhost", "127.0.0.1:8080", "[::1]:8080", "node.example"])
             Assert.True(Judge(Request("GET", "/api/v1/node", "127.0.0.1", Access.Usual, name), Token).IsAllowed);
-        Assert.True(Judge(Request("PUT", "/kv/a", "::1", Access.Usual), token: null).IsAllowed);
+        Assert.True(Judge(Request("GET", "/metrics", "::1", Access.Usual), token: null).IsAllowed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_gateway_needs_the_token_on_loopback_too_and_takes_no_cookie(bool isConfigured)
+    {
+        await using var server = await ServerUnderTest.StartAsync(new FakeGateway(), withToken: isConfigured);
+        var token = server.Client.DefaultRequestHeaders.Authorization?.Parameter ?? ServerUnderTest.Token;
+        server.Client.DefaultRequestHeaders.Authorization = null;
+
+        foreach (var line in (string[])["GET /kv/a", "HEAD /kv/a", "GET /kv?key=a", "PUT /kv/a", "DELETE /kv/a", "POST /commands"])
+        {
+            var cookie = ("Cookie", $"hotstuff-r1={new AccessToken(token).Cookie}");
+            using var answer = await server.SendAsync(new HttpMethod(line.Split(' ')[0]), line.Split(' ')[1], cookie);
+            Assert.Equal((line, HttpStatusCode.Unauthorized), (line, answer.StatusCode));
+        }
+
+        foreach (var path in (string[])["/", "/healthz", "/metrics", "/api/v1/node"])
+        {
+            using var answer = await server.SendAsync(HttpMethod.Get, path);
+            Assert.Equal((path, HttpStatusCode.OK), (path, answer.StatusCode));
+        }
+
+        using var shown = await server.SendAsync(HttpMethod.Get, "/kv/a?read=never", ("Authorization", $"Bearer {token}"));
+        Assert.Equal(HttpStatusCode.BadRequest, shown.StatusCode);
     }
 
     [Fact]

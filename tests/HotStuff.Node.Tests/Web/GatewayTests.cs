@@ -174,7 +174,8 @@ public sealed class GatewayTests
         var chunks = string.Concat(Enumerable.Repeat("1\r\nx\r\n", bytes));
 
         await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-            $"PUT /kv/a HTTP/1.1\r\nHost: {address.Authority}\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}0\r\n\r\n"));
+            $"PUT /kv/a HTTP/1.1\r\nHost: {address.Authority}\r\nAuthorization: {server.Client.DefaultRequestHeaders.Authorization}\r\n"
+            + $"Transfer-Encoding: chunked\r\n\r\n{chunks}0\r\n\r\n"));
 
         Assert.StartsWith($"HTTP/1.1 {status} ", await response.ReadLineAsync(), StringComparison.Ordinal);
     }

@@ -19,6 +19,7 @@ public sealed class RealNodeTests
         await using var node = await ReplicaNode.StartAsync(settings, genesis, signer, new KeyValueStore(), []);
         await using var server = await WebServer.StartAsync(settings.Http, node);
         using var client = new HttpClient { BaseAddress = server.Address };
+        client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(server.GeneratedTokenFile!));
 
         using var put = await client.PutAsync("/kv/colour", new ByteArrayContent("green"u8.ToArray()));
         var state = await client.GetFromJsonElementAsync("/api/v1/node");
@@ -68,6 +69,7 @@ public sealed class RealNodeTests
         await using var node = await ReplicaNode.StartAsync(settings, genesis, signer, new KeyValueStore(), []);
         await using var server = await WebServer.StartAsync(settings.Http, node);
         using var client = new HttpClient { BaseAddress = server.Address };
+        client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(server.GeneratedTokenFile!));
 
         using var put = await client.PutAsync("/kv/colour?receipt=true", new ByteArrayContent("green"u8.ToArray()));
         using var posted = await client.PostAsync("/commands?receipt=true", new ByteArrayContent(KeyValueCommand.Get("colour"u8)));

@@ -16,10 +16,13 @@ internal sealed class ServerUnderTest : IAsyncDisposable
         _tokenFile = tokenFile;
         Node = node;
         Client = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false }) { BaseAddress = server.Address };
+        if (server.GeneratedTokenFile is { } generated)
+            Client.DefaultRequestHeaders.Authorization = new("Bearer", File.ReadAllText(generated));
     }
 
     public FakeNode Node { get; }
 
+    /// <summary>Sends the token only if the server has generated it.</summary>
     public HttpClient Client { get; }
 
     public static async Task<ServerUnderTest> StartAsync(

@@ -28,7 +28,6 @@ public sealed class RefusedFileTests : IDisposable
     [Theory]
     [InlineData("durability = paper", "hotstuff.durability is 'paper'; allowed: fsync, os, memory")]
     [InlineData("http.certificate-file = a", "hotstuff.http.certificate-key-file is empty; allowed: both or none")]
-    [InlineData("commands.host = 10.0.0.1", "hotstuff.commands.host is '10.0.0.1'; allowed: 127.0.0.1, or any with ")]
     public async Task A_wrong_setting_is_the_last_line_of_the_log(string setting, string problem)
     {
         var refusal = await RefusalAsync("node", setting);

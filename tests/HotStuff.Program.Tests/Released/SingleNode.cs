@@ -28,6 +28,7 @@ public sealed class SingleNode : IAsyncLifetime
         _node = await ReplicaNode.StartAsync(settings, genesis, _signer, new KeyValueStore(), []);
         _server = await WebServer.StartAsync(settings.Http, _node);
         _client.BaseAddress = _server.Address;
+        _client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(_server.GeneratedTokenFile!));
     }
 
     /// <summary>Gives the key <c>colour</c> a value.</summary>

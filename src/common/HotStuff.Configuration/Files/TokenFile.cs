@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace HotStuff.Crypto;
@@ -9,6 +10,9 @@ public static class TokenFile
 {
     /// <summary>Maximum token length, in characters.</summary>
     public const int MaxLength = 1024;
+
+    /// <summary>The length of a generated token: 192 bits in hex digits.</summary>
+    internal const int GeneratedLength = 48;
 
     // Allows for UTF-16 and surrounding white space.
     private const int MaxFileBytes = 3 * MaxLength;
@@ -25,6 +29,17 @@ public static class TokenFile
                 "the token",
                 fits ? "not one word" : token.Length == 0 ? "empty" : $"{token.Length} characters long",
                 $"{minLength} to {MaxLength} printable ASCII characters without white space");
+        return token;
+    }
+
+    internal static string NewToken() => RandomNumberGenerator.GetHexString(GeneratedLength, lowercase: true);
+
+    /// <summary>Writes a new token atomically, and returns it.</summary>
+    /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
+    internal static string Generate(string path)
+    {
+        var token = NewToken();
+        ConfigurationFile.ReplaceSecret(path, Encoding.ASCII.GetBytes(token));
         return token;
     }
 }

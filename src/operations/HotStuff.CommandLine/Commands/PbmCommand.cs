@@ -34,8 +34,9 @@ internal sealed class PbmCommand : HostCommand
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes results as JSON");
     private readonly Option<string?> _tokenFile = NewOption.OptionalText(
-        "--token-file", "The file with the token that the node requires; must be readable only by its owner", "FILE")
-        .In(OptionGroup.Connection);
+        "--token-file",
+        "The node's token, in a file that only its owner can read. A token that a node on this machine has generated is found without it",
+        "FILE").In(OptionGroup.Connection);
     private readonly Option<string?> _trust = NewOption.OptionalText(
         "--trust", "Connects with TLS, and trusts the certificate authorities in this file (PEM)", "FILE").In(OptionGroup.Connection);
     private readonly Option<string?> _certificate = NewOption.OptionalText(

@@ -12,7 +12,7 @@ internal abstract record CallerMessage
 
     public const int MaxWords = 64;
 
-    /// <summary>The first message of a connection.</summary>
+    /// <summary>The first message of a connection. It is repeated with the proof for a <see cref="TokenChallenge"/>.</summary>
     public sealed record Hello(int Version, string? Token) : CallerMessage;
 
     /// <summary>A command.</summary>
@@ -40,6 +40,9 @@ internal abstract record NodeMessage
     /// <summary>The end of a stream.</summary>
     public sealed record End : NodeMessage;
 
-    /// <summary>A one-line error.</summary>
-    public sealed record Refusal(string Message, bool IsUsage) : NodeMessage;
+    /// <summary>A one-line error. After one with a challenge, the caller may send one more Hello.</summary>
+    public sealed record Refusal(
+        string Message,
+        bool IsUsage,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] TokenChallenge? Challenge = null) : NodeMessage;
 }

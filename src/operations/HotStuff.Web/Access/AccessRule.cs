@@ -11,9 +11,9 @@ internal readonly record struct AccessVerdict(int Status, string Reason = "", bo
 
 /// <summary>Access control of the HTTP port. Remote callers without the token may only read the health endpoints.</summary>
 /// <remarks>
-/// Local callers have full access, but only under a local name or the configured host: DNS rebinding also arrives locally, under a foreign
-/// name. Cross-site requests are rejected, except reads of the live page and the health endpoints. Cookies ignore ports, so each replica
-/// has its own cookie name.
+/// The HTTP gateway always needs the token. Local callers may read the rest, which has no rows and changes nothing, but only under a local
+/// name or the configured host: DNS rebinding also arrives locally, under a foreign name. Cross-site requests are rejected, except reads of
+/// the live page and the health endpoints. Cookies ignore ports, so each replica has its own cookie name.
 /// </remarks>
 internal sealed class AccessRule(AccessToken? token, string host, string cookie)
 {
@@ -68,9 +68,17 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
             // Restore the token's plus signs, which query decoding has turned into spaces. A token never contains a space.
             if (access.TakesTokenInQuery && request.Query["token"] is [{ Length: > 0 } shown] && token.IsToken(shown.Replace(' ', '+')))
                 return new AccessVerdict(0, GrantsCookie: true);
-            // Browsers send the cookie automatically, so it authorizes only reads.
-            if (reads && request.Cookies[cookie] is { } value && token.IsCookie(value))
+            // Browsers send the cookie automatically, and to every port of the host, so it authorizes only reads that show no rows.
+            if (reads && !access.NeedsBearer && request.Cookies[cookie] is { } value && token.IsCookie(value))
                 return default;
+        }
+
+        if (access.NeedsBearer)
+        {
+            return new AccessVerdict(
+                StatusCodes.Status401Unauthorized,
+                "the HTTP gateway requires the token: Authorization: Bearer ...; it is in hotstuff.http.token-file, "
+                + "or else in the file http.token of the data directory");
         }
 
         if (!IsFromThisMachine(context))
@@ -134,13 +142,18 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
 /// <param name="IsForAnyone">Allows unauthenticated reads from anywhere.</param>
 /// <param name="TakesTokenInQuery">Accepts <c>?token=</c>, for browser requests that cannot set headers.</param>
 /// <param name="IsForOtherSites">Allows cross-site reads.</param>
-internal sealed record Access(bool IsForAnyone = false, bool TakesTokenInQuery = false, bool IsForOtherSites = false)
+/// <param name="NeedsBearer">Requires the token in the header, also from local callers.</param>
+internal sealed record Access(
+    bool IsForAnyone = false, bool TakesTokenInQuery = false, bool IsForOtherSites = false, bool NeedsBearer = false)
 {
     /// <summary>Local callers and token holders.</summary>
     public static Access Usual { get; } = new();
 
     /// <summary>Load balancer probes.</summary>
     public static Access Health { get; } = new(IsForAnyone: true, IsForOtherSites: true);
+
+    /// <summary>Routes that read or change the state.</summary>
+    public static Access Gateway { get; } = new(NeedsBearer: true);
 
     public static Access Page { get; } = new(TakesTokenInQuery: true, IsForOtherSites: true);
 

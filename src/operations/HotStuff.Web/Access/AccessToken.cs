@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Web;
 
-/// <summary>The remote callers' secret, compared in constant time. Browsers get a derived cookie that does not reveal it.</summary>
+/// <summary>The callers' secret, compared in constant time. Browsers get a derived cookie that does not reveal it.</summary>
 internal sealed class AccessToken
 {
     public const int MinLength = 16;

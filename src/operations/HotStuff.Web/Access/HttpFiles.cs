@@ -6,11 +6,14 @@ using HotStuff.Transport;
 namespace HotStuff.Web;
 
 /// <summary>The HTTP port's files, read before the node starts so that errors surface early. The server takes ownership.</summary>
-/// <param name="Token">Null restricts remote callers to the health endpoints.</param>
+/// <param name="Token">Null restricts remote callers to the health endpoints, unless the gateway generates one.</param>
 /// <param name="Certificate">Null means plain HTTP.</param>
 /// <param name="Credentials">The gateway's optional key and grant.</param>
 internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificate, ClientCredentials? Credentials)
 {
+    /// <summary>The source of <see cref="Token"/>, if the settings name none.</summary>
+    public NodeToken? Generated { get; private init; }
+
     public IReadOnlyList<(Expiring, ICredential?)> Expirable =>
         [(Expiring.HttpCertificate, Certificate), (Expiring.GatewayGrant, Credentials?.File)];
 
@@ -31,6 +34,16 @@ internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificat
             ({ } key, { } grant) => ClientCredentials.Load(key, grant),
             var (key, _) => throw Missing(key is null ? "client-key-file" : "grant-file"),
         });
+
+    /// <summary>Adds the node's own token, if the settings name none.</summary>
+    /// <exception cref="ConfigurationProblemException">The token cannot be written.</exception>
+    public HttpFiles WithToken(string? dataDirectory)
+    {
+        if (Token is not null)
+            return this;
+        var generated = NodeToken.Open(dataDirectory, "http");
+        return this with { Token = new AccessToken(generated.Value), Generated = generated };
+    }
 
     private static SettingsException Missing(string key) => new($"hotstuff.http.{key} is empty; allowed: both or none");
 }

@@ -72,6 +72,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     }
 
     private static RouteHandlerBuilder Describe(RouteHandlerBuilder route, string tag) => route
+        .WithMetadata(Access.Gateway)
         .WithTags(tag)
         .ProducesProblem(StatusCodes.Status400BadRequest)
         .ProducesProblem(StatusCodes.Status401Unauthorized)

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using HotStuff.Cluster;
-using HotStuff.Operator;
 
 namespace HotStuff.Network.Tests;
 
@@ -105,16 +104,6 @@ public sealed class SeveralAddressesTests
         using var taken = TcpPort.Listen([Second], port: 0);
 
         Assert.Throws<SocketException>(() => TcpPort.Listen([IPAddress.Loopback, Second], taken.LocalEndPoints[0].Port));
-    }
-
-    [Fact]
-    public void Without_authentication_operator_commands_use_only_the_loopback_addresses_of_a_name()
-    {
-        var options = new CommandHostOptions { Host = "a.test", Port = 0 };
-
-        Assert.Equal([Second], options.Permitted([Second, Foreign]));
-        Assert.Equal([Second, Foreign], (options with { Token = "token" }).Permitted([Second, Foreign]));
-        Assert.Throws<SettingsException>(() => options.Permitted([Foreign, Second]));
     }
 
     private Task<Attempt> NextAsync() => _attempts.Reader.ReadAsync().AsTask().Soon();

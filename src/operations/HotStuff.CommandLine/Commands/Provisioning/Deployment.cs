@@ -1,6 +1,5 @@
 using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.Signer;
 using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
@@ -33,7 +32,7 @@ internal sealed record Deployment(
         issuer.ForOperator(Operator, Days).Save(Path.Combine(desk, Operator));
         var first = Machines[0].Machine.Validator.Address;
         TextFiles.Create(new ClusterDirectory(desk).NodeAddressFile, $"{first.At(first.Ports.Command)}\n");
-        var httpToken = SignerToken.New();
+        var httpToken = TokenFile.NewToken();
         TextFiles.CreateSecret(Path.Combine(desk, "http.token"), httpToken);
 
         foreach (var (machine, keys) in Machines)

@@ -119,7 +119,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         genesis.Save(Path.Combine(signer, "genesis.json"));
         ReplicaKeyFile.Save(Path.Combine(signer, KeyFile), keys);
         TextFiles.Create(Path.Combine(signer, SignerOptions), $"--key {KeyFile} --listen {SignerAddress} --token-file {SignerToken}\n");
-        var token = HotStuff.Signer.SignerToken.New();
+        var token = TokenFile.NewToken();
         TextFiles.CreateSecret(Path.Combine(node, SignerToken), token);
         TextFiles.CreateSecret(Path.Combine(signer, SignerToken), token);
     }
