@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Follows docs/deploy/several-owners.md under a real systemd. Then: renewal, backup, reboot, stop, and an installation that must fail.
+# With the argument "restarts", it checks instead after which exits systemd restarts a node.
 # See docs/internals/testing.md, "systemd services".
 #
 # Needs Debian, root, a Release build, debootstrap, systemd-container, curl, openssl, iproute2, procps and jq.
@@ -7,6 +8,7 @@
 #
 #     CACHE=DIR      holds the Debian system that the first run downloads; by default ~/.cache/hotstuff/systemd
 #     PACKAGES=DIR   has the packages to deploy; by default they are packed from this checkout
+#     PROVISIONER=FILE   for "restarts": the hotstuff of an earlier release, which then writes the machine's files
 set -euo pipefail
 CACHE=$(realpath -m "${CACHE:-$HOME/.cache/hotstuff/systemd}")
 PACKAGES=${PACKAGES:+$(realpath "$PACKAGES")}
@@ -25,8 +27,12 @@ if [ $$ != 1 ] || [ -z "${SYSTEMD_FOLDER:-}" ]; then
   hash dotnet debootstrap systemd-nspawn curl openssl ip pgrep jq || fail "install the packages that this script's header lists"
   download_debian
   folder=$(mktemp -d)
-  if [ -n "$PACKAGES" ]; then ln -s "$PACKAGES" "$folder/packages"; else dotnet pack -c Release -v quiet -o "$folder/packages"; fi
-  CACHE=$CACHE PACKAGES='' SYSTEMD_FOLDER=$folder unshare --net --pid --kill-child --mount-proc "$repository/tests/systemd.sh"
+  if [ -n "$PACKAGES" ]; then
+    ln -s "$PACKAGES" "$folder/packages"
+  elif [ "${1:-}" != restarts ]; then
+    dotnet pack -c Release -v quiet -o "$folder/packages"
+  fi
+  CACHE=$CACHE PACKAGES='' SYSTEMD_FOLDER=$folder unshare --net --pid --kill-child --mount-proc "$repository/tests/systemd.sh" "$@"
   rm -rf "$folder"
   exit
 fi
@@ -92,6 +98,11 @@ check_services() {
 step 'prepare the machine'
 create_machine
 boot
+if [ "${1:-}" = restarts ]; then
+  # shellcheck source=/dev/null
+  source "$repository/tests/systemd/restarts.sh"
+  exit
+fi
 run 'mkdir shop' .
 cp -r --no-preserve=mode packages/. root/home/user/shop/packages
 run 'dotnet new install packages/HotStuff.Templates.*.nupkg; dotnet new hotstuff-service -n Shop -o .' shop

@@ -339,7 +339,7 @@ public sealed class TestCluster : IAsyncDisposable
             builder.Services.AddTicker();
         _options.Configure?.Invoke(replica, builder);
         var host = _hosts[replica] = builder.Build();
-        host.Services.GetRequiredService<ReplicaService>().SetsExitCode = false;
+        host.Services.GetRequiredService<ReplicaService>().OwnsProcess = false;
         await host.StartAsync();
     }
 

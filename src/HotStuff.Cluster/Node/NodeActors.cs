@@ -311,7 +311,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var executor = StartWatched("executor", ExecutorActor.Props(setup).WithDispatcher(ConsensusSystem.ExecutorDispatcher));
         if (!opened.Environment.WatchesExecutor)
             return (executor, null);
-        var hangs = new HangWatch(state.Guard.Running, state.Inspector.Names, settings.ReadTimeout, _system.Log);
+        var timeout = settings.ExitAfterHungRead is { } exit ? new ReadTimeout(settings.HungReadTimeout, exit) : null;
+        var hangs = new HangWatch(state.Guard.Running, state.Inspector.Names, timeout, _system.Log);
         return (executor, StartWatched("hangs", ActorProps.Of(() => new ExecutorWatchActor(executor, setup, hangs))));
     }
 

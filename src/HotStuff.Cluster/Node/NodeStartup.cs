@@ -87,7 +87,6 @@ internal static class NodeStartup
 
     private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
     {
-        IgnoredSettings.RequireProtection(settings);
         if (!MachineNames.IsValid(stateMachine.StateMachineName))
             throw new SettingsException($"StateMachineName is '{stateMachine.StateMachineName}'; allowed: {MachineNames.Allowed}");
         if (stateMachine is IExplainedMachine { WhyNotReplicated: { } problem })
@@ -108,9 +107,8 @@ internal static class NodeStartup
 
     private static void LogSettings(ActorSystem system, NodeSettings settings, ConsensusTransport transport)
     {
-        var akka = new AkkaSection(settings.Akka, system.Settings.Config);
-        system.Log.Info("{0}", ChangedSettings.Describe(settings.Source, akka.InEffect));
-        foreach (var line in IgnoredSettings.Warnings(settings).Concat(akka.Warnings).Concat(transport.Warnings(settings)))
+        system.Log.Info("{0}", ChangedSettings.Describe(settings.Source, HoconLeaf.In(settings.Akka, "akka")));
+        foreach (var line in IdleSettings.Warnings(settings).Concat(transport.Warnings(settings)))
             system.Log.Warning("{0}", line);
     }
 

@@ -1,9 +1,10 @@
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using Akka.Remote;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Compares a node's section <c>akka</c> with the configuration that its consensus system really has.</summary>
+/// <summary>Compares a node's section <c>akka</c> with the configuration that its consensus system gets.</summary>
 internal sealed class AkkaSection(Config written, Config effective)
 {
     private static readonly Lazy<Config> Known = new(() => NodeConfiguration.Resource("consensus-locked.conf")
@@ -18,29 +19,33 @@ internal sealed class AkkaSection(Config written, Config effective)
         "akka.coordinated-shutdown.phases.", "akka.remote.adapters.",
     ];
 
-    public IEnumerable<HoconLeaf> InEffect => Leaves.Where(leaf => Warning(leaf) is null);
+    /// <exception cref="SettingsException">A key would have no effect, or a duration has no unit.</exception>
+    public void Check()
+    {
+        if (Leaves.Select(Problem).FirstOrDefault(problem => problem is not null) is { } first)
+            throw new SettingsException(first);
+    }
 
-    /// <summary>One line for each ignored key or section.</summary>
-    public IEnumerable<string> Warnings => Leaves.Select(Warning).OfType<string>().Distinct(StringComparer.Ordinal);
-
-    // IgnoredSettings reports akka.hotstuff.
+    // MisplacedKeys rejects akka.hotstuff.
     private IEnumerable<HoconLeaf> Leaves => HoconLeaf.In(written, "akka")
-        .Where(leaf => IgnoredSettings.Split(leaf.Path) is [_, var second, ..] && !IgnoredSettings.IsRoot(second));
+        .Where(leaf => MisplacedKeys.Split(leaf.Path) is [_, var second, ..] && !MisplacedKeys.IsRoot(second));
 
-    private string? Warning(HoconLeaf leaf)
+    private string? Problem(HoconLeaf leaf)
     {
         var transport = effective.GetStringList(ConsensusTransport.Key)[0];
         var isOfTransport = IsIn(leaf, transport);
         var instead = Replacement(leaf.Path) is { } key ? $"set hotstuff.{key} instead" : null;
         if (!isOfTransport && leaf.Path is [_, "remote", "sockets" or "dot-netty", ..])
-            return IgnoredSettings.Line(leaf.Name, instead ?? $"the transport in use is {transport}");
+            return MisplacedKeys.Line(leaf.Name, instead ?? $"the transport in use is {transport}");
         if (!leaf.Matches(HoconLeaf.Find(effective, leaf.Path)))
-            return IgnoredSettings.Line(leaf.Name, instead ?? "a replica needs its own value");
+            return MisplacedKeys.Line(leaf.Name, instead ?? "a replica needs its own value");
         if (leaf.Path is [_, "cluster", ..])
-            return IgnoredSettings.Line(leaf.Name, instead ?? "the management cluster has the section hotstuff.ops");
-        if (HoconLeaf.Find(Known.Value, leaf.Path) is not null || MayBeCustom(leaf))
+            return MisplacedKeys.Line(leaf.Name, instead ?? "the management cluster has the section hotstuff.ops");
+        if (HoconLeaf.Find(Known.Value, leaf.Path) is { } known)
+            return LacksUnit(leaf, known) ? $"{leaf.Name} is '{leaf.Text}'; allowed: a duration with a unit, such as 10 s" : null;
+        if (MayBeCustom(leaf))
             return null;
-        return instead is null ? Unknown(leaf.Path) : IgnoredSettings.Line(leaf.Name, instead);
+        return instead is null ? Unknown(leaf.Path) : MisplacedKeys.Line(leaf.Name, instead);
     }
 
     /// <summary>Whether an extension may read the key, or another setting names its section, as for a transport or dispatcher.</summary>
@@ -48,6 +53,10 @@ internal sealed class AkkaSection(Config written, Config effective)
         (written.HasPath("akka.extensions") && leaf.Path.Length > 2 && HoconLeaf.Find(Known.Value, leaf.Path[..2]) is null)
         || Array.Exists(OpenSections, section => leaf.Name.StartsWith(section, StringComparison.Ordinal))
         || Leaves.Select(other => other.Text.Trim('[', ']')).Any(section => IsIn(leaf, section) && !Known.Value.HasPath(section));
+
+    // Akka would take the number for milliseconds.
+    private static bool LacksUnit(HoconLeaf leaf, HoconValue known) => Units.TryParseNumber(leaf.Text, out var number, out _) && number != 0
+        && known.IsString() && known.GetString() is [.., not '0'] usual && Units.TryParseDuration(usual, out _, out _);
 
     private static bool IsIn(HoconLeaf leaf, string section) => leaf.Name.StartsWith($"{section}.", StringComparison.Ordinal);
 
@@ -58,12 +67,12 @@ internal sealed class AkkaSection(Config written, Config effective)
         var meant = HoconLeaf.KeysIn(Known.Value, known)
             .Where(key => Spelling.Distance(key, unknown) <= 2)
             .Select(key => (string[])[.. known, key])
-            .Prepend(IgnoredSettings.Split(path))
+            .Prepend(MisplacedKeys.Split(path))
             .FirstOrDefault(other => HoconLeaf.Find(Known.Value, other) is not null);
         var advice = meant is null ? "the replica's actor system has no such key"
             : Replacement(meant) is { } ours ? $"set hotstuff.{ours} instead"
             : $"did you mean {HoconLeaf.NameOf(meant)}?";
-        return IgnoredSettings.Line(HoconLeaf.NameOf([.. known, unknown]), advice);
+        return MisplacedKeys.Line(HoconLeaf.NameOf([.. known, unknown]), advice);
     }
 
     private static string? Replacement(string[] path) => path[1..] switch

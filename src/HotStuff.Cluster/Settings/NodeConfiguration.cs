@@ -28,7 +28,7 @@ public static class NodeConfiguration
     /// case.
     /// </param>
     /// <param name="commandLine">Full keys with values, which override everything else.</param>
-    /// <exception cref="SettingsException">The file is unreadable, or a key is unknown.</exception>
+    /// <exception cref="SettingsException">The file is unreadable, or a key is unknown or misplaced.</exception>
     public static Config Load(string? file, IDictionary environment, IReadOnlyDictionary<string, string>? commandLine = null) =>
         Load(file, environment, commandLine, new Dictionary<string, string>(StringComparer.Ordinal));
 
@@ -42,7 +42,7 @@ public static class NodeConfiguration
         var config = defaults.Aggregate(Reference, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
         var substituted = new HashSet<string>(StringComparer.Ordinal);
         if (file is not null)
-            config = Checked(HoconFile.Read(file, config, name => environment[name] as string, substituted), file).WithFallback(config);
+            config = Checked(HoconFile.Read(file, config, name => environment[name] as string, substituted), file, config);
 
         var written = HoconLeaf.In(config, Root).Where(leaf => substituted.Contains(leaf.Name)).ToList();
         foreach (var (name, key, value) in EnvironmentKeys.In(environment, Keys))
@@ -52,9 +52,10 @@ public static class NodeConfiguration
             config = Set(key, value, key).WithFallback(config);
 
         // Applying an override to the substitutions would move the data of existing nodes.
-        return written.FindAll(leaf => !leaf.Matches(HoconLeaf.Find(config, leaf.Path)))
-            .Select(leaf => HoconFile.Warning($"{leaf.Name} is overridden outside {file}, but substitutions in that file do not see that"))
-            .Aggregate(config, (all, warning) => warning.WithFallback(all));
+        return written.Find(leaf => !leaf.Matches(HoconLeaf.Find(config, leaf.Path))) is { } overridden
+            ? throw new SettingsException(
+                $"{overridden.Name} is overridden outside {file}, whose substitutions would keep its old value: set it only in that file")
+            : config;
     }
 
     /// <summary>Finds the log file even if another setting is invalid; null if unset, rejected or undeterminable.</summary>
@@ -120,7 +121,8 @@ public static class NodeConfiguration
                 $"{variable} is '{value}', whose comment would become part of the value; allowed: the value without a comment");
     }
 
-    private static Config Checked(Config config, string file)
+    /// <summary>Checks the keys of a file, and merges it with the defaults.</summary>
+    private static Config Checked(Config config, string file, Config defaults)
     {
         // Custom sections may hold values for substitutions. One named like a known key, or nearly "hotstuff", is a mistake.
         var stray = config.Root.IsObject() ? config.Root.GetObject().Items.Keys.FirstOrDefault(IsMisplaced) : null;
@@ -133,7 +135,10 @@ public static class NodeConfiguration
 
         var known = Keys.ToHashSet(StringComparer.Ordinal);
         var unknown = KeysOf(config).FirstOrDefault(key => !known.Contains(key));
-        return unknown is null ? config : throw new SettingsException($"{file}: there is no key {unknown}{Suggestion(unknown)}");
+        if (unknown is not null)
+            throw new SettingsException($"{file}: there is no key {unknown}{Suggestion(unknown)}");
+        var merged = config.WithFallback(defaults);
+        return MisplacedKeys.Find(config, merged) is { } misplaced ? throw new SettingsException($"{file}: {misplaced}") : merged;
     }
 
     private static bool IsMisplaced(string section) =>
@@ -160,7 +165,7 @@ public static class NodeConfiguration
             : "; hotstuff settings lists all keys";
     }
 
-    // A key with a dot inside quotes passes for a known one here, and IgnoredSettings warns of it.
+    // A key with a dot inside quotes passes for a known one here, and MisplacedKeys rejects it.
     private static IEnumerable<string> KeysOf(Config config) => HoconLeaf.In(config, Root).Select(leaf => string.Join('.', leaf.Path));
 }
 

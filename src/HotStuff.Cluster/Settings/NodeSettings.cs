@@ -118,8 +118,11 @@ public sealed record NodeSettings
     /// <summary>The signer process that has this replica's keys.</summary>
     internal SignerSettings Signer { get; init; } = new(null, null);
 
-    /// <summary>Null unless the host wants its process to exit when a read hangs.</summary>
-    internal ReadTimeout? ReadTimeout { get; init; }
+    /// <summary>How long a read may run before <see cref="ExitAfterHungRead"/> is called.</summary>
+    internal TimeSpan HungReadTimeout { get; init; }
+
+    /// <summary>Ends the process; null if the replica does not own it, as in a test.</summary>
+    internal Action? ExitAfterHungRead { get; init; }
 
     /// <summary>The log sink, unless loggers are named; null for the console.</summary>
     internal ActorLog? Log { get; init; }
@@ -161,6 +164,7 @@ public sealed record NodeSettings
         RecordFile = read.OptionalFile("record-file"),
         RehearsalFile = read.OptionalFile("rehearsal-file"),
         OfflineFile = read.OptionalFile("offline-file"),
+        HungReadTimeout = read.Duration("hung-read-timeout", "1 s", "1 h"),
         WarmUp = read.Duration("warm-up", "0 ms", "10 m"),
         Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
         State = StateSettings.Of(read.OneOf("state.store", "memory", "disk", "auto"), read.Bytes("state.cache", "8 MiB", "1024 GiB")),

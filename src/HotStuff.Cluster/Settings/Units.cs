@@ -5,10 +5,10 @@ using System.Xml;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Parses numbers, durations and sizes with HOCON's units and defaults: <c>2 seconds</c>, <c>1m30s</c>, <c>512m</c>, <c>1 GB</c>,
+/// Parses numbers, durations and sizes with HOCON's units: <c>2 seconds</c>, <c>1m30s</c>, <c>512m</c>, <c>1 GB</c>,
 /// <c>100_000</c>.
 /// </summary>
-/// <remarks>On failure, <c>problem</c> describes an ambiguity or an unknown unit. It is null for other invalid text.</remarks>
+/// <remarks>On failure, <c>problem</c> describes an ambiguity, or a missing or unknown unit. It is null for other invalid text.</remarks>
 internal static partial class Units
 {
     private const string TimeUnits = "ns, us, ms, s, m, h or d";
@@ -46,8 +46,8 @@ internal static partial class Units
     public static long Bytes(string text) =>
         TryParseBytes(text, out var bytes, out _) ? bytes : throw new ArgumentException($"'{text}' is not a size", nameof(text));
 
-    /// <summary>Parses a duration; <paramref name="unit"/> is the default unit.</summary>
-    public static bool TryParseDuration(string text, out TimeSpan duration, out string? problem, string unit = "ms")
+    /// <summary>Parses a duration. Only 0 needs no unit, unless the text's format defines a <paramref name="unit"/>.</summary>
+    public static bool TryParseDuration(string text, out TimeSpan duration, out string? problem, string? unit = null)
     {
         text = WithoutQuotes(text);
         if (TryParseClock(text, out duration))
@@ -113,7 +113,7 @@ internal static partial class Units
 
     /// <summary>One number with its unit, or several that add up, each with a unit: 1m30s.</summary>
     private static bool TryParse(
-        string text, Dictionary<string, double> units, string unit, string allowed, out double sum, out string? problem)
+        string text, Dictionary<string, double> units, string? unit, string allowed, out double sum, out string? problem)
     {
         sum = 0;
         text = WithClearCommas(text);
@@ -126,7 +126,13 @@ internal static partial class Units
             var given = match.Groups["unit"].Value;
             if (!TryParse(match, out var number) || (given.Length == 0 && matches.Count > 1))
                 return false;
-            if (!units.TryGetValue(given.Length == 0 ? unit : given, out var factor))
+            if ((given.Length == 0 ? unit : given) is not { } name)
+            {
+                problem = number == 0 ? null : $"which needs a unit: {allowed}";
+                return problem is null;
+            }
+
+            if (!units.TryGetValue(name, out var factor))
             {
                 problem = $"whose unit is not one of {allowed}";
                 return false;

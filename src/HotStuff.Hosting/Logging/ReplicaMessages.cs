@@ -49,9 +49,6 @@ internal static partial class ReplicaMessages
     [LoggerMessage(12, LogLevel.Information, "{Line}", EventName = "CertificateRenewed")]
     public static partial void CredentialRenewed(this ILogger log, string line);
 
-    [LoggerMessage(13, LogLevel.Warning, "{Setting} has no unit, so it means {Number} {Unit}; write a unit, such as ms or s")]
-    public static partial void DurationWithoutUnit(this ILogger log, string setting, string number, string unit);
-
     [LoggerMessage(14, LogLevel.Error, "{Request} failed and changed nothing; at most {Most} such failures a minute are logged")]
     public static partial void RequestFailed(this ILogger log, Exception exception, string request, int most);
 
@@ -84,9 +81,6 @@ internal static partial class ReplicaMessages
 
     [LoggerMessage(52, LogLevel.Debug, "the body of a request cannot be read")]
     public static partial void BodyUnreadable(this ILogger log, Exception exception);
-
-    [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
-    public static partial void SettingIgnored(this ILogger log, string setting);
 
     [LoggerMessage(27, LogLevel.Information, "listening for HTTP on {Addresses}")]
     public static partial void HttpBound(this ILogger log, string addresses);

@@ -9,14 +9,32 @@ internal static partial class OwnProcess
     /// <summary>The exit code after <see cref="Kill"/> on Unix. Shells report the same for SIGKILL.</summary>
     public const int KilledCode = 137;
 
+    private const int FailedCode = 1;
+
     /// <summary>Ends the process at once, so no handler or flush runs.</summary>
     public static void Kill() => End(KilledCode);
 
     /// <summary>The same after a failure. A provisioned service restarts after this exit code, but not after a kill.</summary>
-    public static void Abort() => End(1);
+    public static void Abort() => End(FailedCode);
 
-    /// <summary>The same after a failure that a restart cures. On Unix the exit code is EX_TEMPFAIL.</summary>
-    public static void ExitForRestart() => End(75);
+    /// <summary>The same after a read that hangs, which a restart cures. On Unix the exit code is EX_TEMPFAIL.</summary>
+    public static void ExitAfterHungRead()
+    {
+        // A developer may be stepping through the query.
+        if (!Debugger.IsAttached)
+            End(75);
+    }
+
+    /// <summary>Makes the coming exit a failure, even if the program ends with <c>return 0</c>.</summary>
+    public static void FailAtExit()
+    {
+        Environment.ExitCode = FailedCode;
+        AppDomain.CurrentDomain.ProcessExit += (_, _) =>
+        {
+            if (Environment.ExitCode == 0)
+                Environment.ExitCode = FailedCode;
+        };
+    }
 
     private static void End(int code)
     {

@@ -3,12 +3,14 @@ using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 using HotStuff.Typed;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Runs a replica for the host's lifetime. Its failure stops the host with exit code 1.</summary>
+/// <summary>Runs a replica for the host's lifetime. Its failure, or that of a background service, leads to exit code 1.</summary>
 internal sealed class ReplicaService(
     Func<IStateMachine> stateMachine,
     ReplicaConfiguration configuration,
@@ -20,8 +22,6 @@ internal sealed class ReplicaService(
     NoReplica? noReplica = null)
     : IHostedService, IAsyncDisposable, IDisposable
 {
-    private const int ExitCodeOfFailure = 1;
-
     // The web server stops first, and one open request makes it use up the host's whole shutdown timeout.
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(8);
 
@@ -37,7 +37,8 @@ internal sealed class ReplicaService(
     /// <summary>Null before startup.</summary>
     public HostedReplica? Replica => _replica;
 
-    public bool SetsExitCode { get; set; } = true;
+    /// <summary>False in a test cluster, whose replicas must neither end the process nor set its exit code.</summary>
+    public bool OwnsProcess { get; set; } = true;
 
     public Func<IStateMachine> StateMachine => stateMachine;
 
@@ -68,14 +69,18 @@ internal sealed class ReplicaService(
         if (noReplica is not null)
             return;
         _hangup ??= Hangup.IgnoreWithoutTerminal();
+        var workers = WorkersThatStopTheHost();
         _ = host.ApplicationStopping.Register(() =>
         {
+            // .NET stops the host for them with exit code 0, which a service manager takes for a wish to stay down.
+            if (OwnsProcess && workers.Exists(worker => worker.ExecuteTask is { IsCompleted: true, IsCompletedSuccessfully: false }))
+                OwnProcess.FailAtExit();
             if (!host.ApplicationStarted.IsCancellationRequested)
                 failure.ExpectCancellation();
         });
         try
         {
-            var settings = configuration.Read();
+            var settings = configuration.Read() with { ExitAfterHungRead = OwnsProcess ? OwnProcess.ExitAfterHungRead : null };
             if (settings.LogFile.Path is not null)
                 _log.LogFileIgnored();
             var files = ServiceFiles.Load(settings);
@@ -152,6 +157,12 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
+    private List<BackgroundService> WorkersThatStopTheHost() =>
+        application.GetRequiredService<IOptions<HostOptions>>().Value
+            is { BackgroundServiceExceptionBehavior: BackgroundServiceExceptionBehavior.Ignore }
+            ? []
+            : [.. application.GetServices<IHostedService>().OfType<BackgroundService>()];
+
     private async Task EndLookingAsync()
     {
         _isStopping = true;
@@ -168,8 +179,8 @@ internal sealed class ReplicaService(
         if (exit.Failure is { } reason)
         {
             _log.Failed(node.Self.ToString(), _failureReason = PlainText.Of(reason));
-            if (SetsExitCode)
-                Environment.ExitCode = ExitCodeOfFailure;
+            if (OwnsProcess)
+                OwnProcess.FailAtExit();
         }
 
         host.StopApplication();

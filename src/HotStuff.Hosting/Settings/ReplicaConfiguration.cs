@@ -40,8 +40,7 @@ internal sealed class ReplicaConfiguration(
         var file = FromContentRoot(code.ConfigFile ?? (configured[true].LastOrDefault().Value is { Length: > 0 } path ? path : null));
         try
         {
-            var settings = NodeSettings.From(NodeConfiguration.Load(file, variables, given, Defaults()));
-            return WithFullPaths(settings) with { ReadTimeout = HostSection.Read(configuration) };
+            return WithFullPaths(NodeSettings.From(NodeConfiguration.Load(file, variables, given, Defaults())));
         }
         catch (SettingsException problem)
         {

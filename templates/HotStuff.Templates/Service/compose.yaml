@@ -40,7 +40,6 @@ x-replica: &replica
     HOTSTUFF__COMMANDS__TOKEN_FILE: /keys/commands.token
     HotStuffClient__ClientKeyFile: /keys/client.key
     HotStuffClient__GrantFile: /keys/client.grant
-    HotStuffHost__ExitAfterHungRead: 20 s
 
 services:
   # Founds the chain once, with each owner's keys in its own volume, and exits.

@@ -163,8 +163,12 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("HotStuffClient:ConnectTimeout", "soon", "HotStuffClient:ConnectTimeout is 'soon'; allowed: a duration, such as 10 s")]
-    [InlineData("HotStuffClient:ConnectTimeout", "-00:00:01", "HotStuffClient:ConnectTimeout is -00:00:01; it must be positive")]
+    [InlineData("HotStuffClient:ConnectTimeout", "soon", "HotStuffClient:ConnectTimeout is 'soon'; allowed: a duration with a unit, such as 10 s")]
+    [InlineData("HotStuffClient:Patience", "2", "HotStuffClient:Patience is '2'; allowed: a duration with a unit, such as 10 s")]
+    [InlineData("HotStuffClient:Patience", "1.5", "HotStuffClient:Patience is '1.5'; allowed: a duration with a unit, such as 10 s")]
+    [InlineData("HotStuffClient:Patience", "1:30", "HotStuffClient:Patience is '1:30'; allowed: a duration with a unit, such as 10 s")]
+    [InlineData("HotStuffClient:Gateways:0", "Sticky", "HotStuffClient:Gateways is a list or an object; allowed: one value")]
+    [InlineData("HotStuffClient:ConnectTimeout", "-1 s", "HotStuffClient:ConnectTimeout is -00:00:01; it must be positive")]
     [InlineData(
         "HotStuffClient:ConectTimeout", "1 s", "HotStuffClient:ConectTimeout: there is no such setting; did you mean ConnectTimeout?")]
     [InlineData("HotStuffClient:MaxOutstanding", "few", "HotStuffClient:MaxOutstanding is 'few'; allowed: a whole number")]
@@ -180,53 +184,24 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(message, problem.Message);
     }
 
-    [Fact]
-    public async Task A_duration_of_the_client_without_a_unit_counts_days_and_the_log_says_so()
-    {
-        using var host = _chain.Host(_chain.Settings().Concat(
-            [new("HotStuffClient:ConnectTimeout", "500"), new("HotStuffClient:MaxOutstanding", "500")]));
-
-        await host.StartAsync();
-        await host.Services.GetRequiredService<Client.IHotStuffClient>().QueryAsync(new byte[1]);
-        await host.StopAsync();
-
-        Assert.Equal(500, host.Services.GetRequiredService<ClientConfiguration>().Read().ConnectTimeout.TotalDays);
-        var said = Assert.Single(
-            host.Services.GetRequiredService<LogLines>().All, line => line.Text.Contains("no unit", StringComparison.Ordinal));
-        Assert.StartsWith("HotStuffClient:ConnectTimeout has no unit, so it means 500 days", said.Text, StringComparison.Ordinal);
-    }
-
     [Theory]
-    [InlineData("2", 172_800, "2 days")]
-    [InlineData("1.5", 0.0015, "1.5 ms")]
-    [InlineData("30_000", 30, "30_000 ms")]
-    [InlineData("1:30", 5400, "1:30 hours")]
-    [InlineData("24:00:00", 86_400, null)]
-    [InlineData("36:0:30.5", 129_630.5, null)]
-    [InlineData("1.12:00:00", 129_600, null)]
-    [InlineData("1.5 s", 1.5, null)]
-    public async Task The_log_says_how_an_ambiguous_duration_of_the_client_is_read(string value, double seconds, string? meaning)
+    [InlineData("24:00:00", 86_400)]
+    [InlineData("36:0:30.5", 129_630.5)]
+    [InlineData("1.12:00:00", 129_600)]
+    [InlineData("1.5 s", 1.5)]
+    public void A_duration_of_the_client_has_a_unit_or_the_full_form_of_a_TimeSpan(string value, double seconds)
     {
         using var host = _chain.Host(_chain.Settings().Append(new("HotStuffClient:OverallTimeout", value)));
 
-        var warnings = await WarningsOfClientAsync(host);
-
         Assert.Equal(TimeSpan.FromSeconds(seconds), host.Services.GetRequiredService<ClientConfiguration>().Read().OverallTimeout);
-        Assert.Equal(
-            meaning is null ? null : $"HotStuffClient:OverallTimeout has no unit, so it means {meaning}; write a unit, such as ms or s",
-            warnings.SingleOrDefault());
     }
 
-    [Theory]
-    [InlineData("Gateways", "0")]
-    [InlineData("OverallTimeout", "Seconds")]
-    public async Task The_log_says_that_a_list_or_object_is_no_setting_of_the_client(string key, string part)
+    [Fact]
+    public void The_section_that_an_earlier_provision_wrote_for_hung_reads_is_no_error()
     {
-        using var host = _chain.Host(_chain.Settings().Append(new($"HotStuffClient:{key}:{part}", "5")));
+        using var host = _chain.Host(_chain.Settings().Append(new("HotStuffHost:ExitAfterHungRead", "20 s")));
 
-        var warnings = await WarningsOfClientAsync(host);
-
-        Assert.Equal($"HotStuffClient:{key} is a list or an object, and is ignored; write a single value", Assert.Single(warnings));
+        Assert.Equal(TimeSpan.FromSeconds(20), host.Services.GetRequiredService<ReplicaConfiguration>().Read().HungReadTimeout);
     }
 
     [Fact]
@@ -258,12 +233,6 @@ public sealed class SettingsTests : IDisposable
 
         var said = Assert.Single(host.Services.GetRequiredService<LogLines>().All, line => line.Level > LogLevel.Information);
         Assert.Equal((LogLevel.Critical, $"cannot start: {problem.Message}", null), (said.Level, said.Text, said.Exception));
-    }
-
-    private static async Task<string[]> WarningsOfClientAsync(IHost host)
-    {
-        await ActivatorUtilities.CreateInstance<ClientCheck>(host.Services).StartAsync(CancellationToken.None);
-        return [.. host.Services.GetRequiredService<LogLines>().All.Where(line => line.Level == LogLevel.Warning).Select(line => line.Text)];
     }
 
     private static IReadOnlyList<string> SeedsOf(KeyValuePair<string, string?>[] first, KeyValuePair<string, string?>[] second)

@@ -164,18 +164,6 @@ public sealed class HangTests
     }
 
     [Fact]
-    public void A_host_exits_only_if_a_valid_setting_says_so()
-    {
-        Assert.Null(HostSection.Read(new ConfigurationManager()));
-        Assert.Null(With("ExitAfterHungRead", "off"));
-        Assert.Equal(TimeSpan.FromSeconds(20), With("exitafterhungread", "20 s")?.After);
-        Assert.Throws<SettingsException>(() => With("ExitAfterHungRead", "20 ms"));
-        Assert.Throws<SettingsException>(() => With("ExitAfter", "20 s"));
-
-        static ReadTimeout? With(string key, string value) => HostSection.Read(new ConfigurationManager { [$"HotStuffHost:{key}"] = value });
-    }
-
-    [Fact]
     [Trait("Run", "long")]
     public async Task A_replica_reports_its_status_while_a_change_filter_hangs_and_is_ready_when_that_returns()
     {

@@ -46,7 +46,7 @@ public sealed class HungServiceTests : IAsyncLifetime
         Assert.Matches(Named, (await HotStuffProcess.RunAsync("pbm", "--dir", $"{Local}/alpha/operator", "hotstuff", "status")).Succeeded());
 
         await DownAsync();
-        Assert.Matches($"{Named}, .*4711.*the old program fails", (await RehearseAsync(old, corrected, "--request-timeout", "3")).FailedWith(1));
+        Assert.Matches($"{Named}, .*4711.*the old program fails", (await RehearseAsync(old, corrected, "--request-timeout", "3s")).FailedWith(1));
         (await RehearseAsync(corrected, corrected)).Succeeded();
         await UpAsync(corrected);
 
@@ -58,9 +58,8 @@ public sealed class HungServiceTests : IAsyncLifetime
     [PlatformFact(Needs.Unix)]
     public async Task A_node_recovers_by_itself_from_reads_that_hang_or_crash_it_while_their_client_retries()
     {
-        var program = Program("till", "--HotStuffHost:ExitAfterHungRead=3s");
+        var program = Program("till", "--HotStuff:HungReadTimeout=3s");
         await UpAsync(program, "--owners", "alpha", "--base-port", $"{FreePorts.BasePort(1)}");
-        Assert.Contains("ExitAfterHungRead", await File.ReadAllTextAsync($"{Local}/alpha/node/appsettings.json"), StringComparison.Ordinal);
         await using var connection = await ConnectAsync("alpha");
         var till = new TypedClient(connection) { Patience = Eventually.Deadline };
 

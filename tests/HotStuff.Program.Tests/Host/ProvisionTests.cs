@@ -171,6 +171,7 @@ public sealed class ProvisionTests : IDisposable
 
         var settings = SettingsIn(Path.Combine(Out, "d.example", "node"));
         var unit = await File.ReadAllLinesAsync(Path.Combine(Out, "d.example", "hotstuff.service"));
+        Assert.Contains("Restart=always", unit);
         Assert.Contains("RestartPreventExitStatus=137", unit);
         using var key = ClientKey.Load(Path.Combine(Out, "d.example", "node", "backup.key"));
         Assert.Equal("/srv/archive/r3", settings.ArchiveDirectory);

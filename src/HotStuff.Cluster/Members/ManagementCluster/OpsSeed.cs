@@ -41,7 +41,6 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
     public static OpsSeed Start(NodeSettings settings, IReadOnlyList<string>? loggers = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        IgnoredSettings.RequireProtection(settings);
         var (host, port) = (settings.Ops.Host ?? "127.0.0.1", settings.Ops.Port == 0 ? DefaultPort : settings.Ops.Port);
         var security = SecurityOf(settings);
         return new OpsSeed(() => OpsSystem.Start(settings, host, port, [HostNames.WithPort(host, port)], loggers, "seed", security));
@@ -50,13 +49,13 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
     /// <summary>One line for each setting that has no effect on a seed.</summary>
     internal static IEnumerable<string> Warnings(NodeSettings settings)
     {
-        foreach (var line in IgnoredSettings.Warnings(settings))
+        foreach (var line in IdleSettings.Warnings(settings))
             yield return line;
         if (!settings.Akka.IsEmpty)
-            yield return IgnoredSettings.Line("the section akka", "a seed has the section hotstuff.ops, and hotstuff.log-level");
+            yield return IdleSettings.Line("the section akka", "a seed has the section hotstuff.ops, and hotstuff.log-level");
         var ops = settings.Ops;
         if (settings.Tls == TlsMode.Auto && ops.SecretFile is null && (ops.BindHost ?? ops.Host) is { } host && !HostNames.IsLoopback(host))
-            yield return IgnoredSettings.Line("hotstuff.tls", "a seed encrypts and authenticates only with hotstuff.ops.secret-file");
+            yield return IdleSettings.Line("hotstuff.tls", "a seed encrypts and authenticates only with hotstuff.ops.secret-file");
     }
 
     /// <summary>A seed has no identity keys, so authentication in either direction needs the secret.</summary>

@@ -81,6 +81,7 @@ public static class ConsensusSystem
         };
         var setup = ActorSystemSetup.Create(QuietRemoting.Setup, gate, new BoundAddresses());
         var config = Config(settings, self, largest, loggers);
+        new AkkaSection(settings.Akka, config).Check();
         if (secure is not null)
             setup = setup.And(secure(gate.ReplicaAt));
         try

@@ -40,7 +40,7 @@ internal sealed record ConsensusTransport(string Section, bool IsSockets)
     public IEnumerable<string> Warnings(NodeSettings settings)
     {
         if (settings.Transport == ReplicaTransport.DotNetty && Section != DotNetty)
-            yield return IgnoredSettings.Line("hotstuff.transport", $"{Key} overrides it");
+            yield return IdleSettings.Line("hotstuff.transport", $"{Key} overrides it");
         if (IsSockets)
             yield break;
         if (settings.Tls == TlsMode.Auto)
@@ -50,6 +50,6 @@ internal sealed record ConsensusTransport(string Section, bool IsSockets)
         }
 
         if (settings.Consensus is not { TestDelay.Ticks: 0, TestBandwidth: 0, TestPlaces: [] })
-            yield return IgnoredSettings.Line("hotstuff.consensus.test-*", $"the transport in use is {Section}");
+            yield return IdleSettings.Line("hotstuff.consensus.test-*", $"the transport in use is {Section}");
     }
 }

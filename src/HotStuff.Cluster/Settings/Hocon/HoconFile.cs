@@ -12,9 +12,6 @@ internal sealed record HoconInclusion(string File, bool IsRequired, string Place
 /// <summary>Reads a HOCON file and its includes.</summary>
 internal static class HoconFile
 {
-    /// <summary>A section of the result whose keys are warnings about the file.</summary>
-    public const string Warnings = "(warnings)";
-
     private const int MaxInclusions = 10;
     private static readonly string[] Extensions = [".conf", ".json"];
 
@@ -24,7 +21,6 @@ internal static class HoconFile
     {
         var reading = new Reading();
         var fields = Spelled(Read(path, depth: 0, place: "", reading), NodeConfiguration.Reference.Root.GetObject());
-        fields.Add(reading.Skipped);
         try
         {
             return new HoconSubstitution(fields, defaults, variable) { Substituted = substituted }.Make();
@@ -33,14 +29,6 @@ internal static class HoconFile
         {
             throw NotHocon(path, problem);
         }
-    }
-
-    /// <summary>A configuration that only adds a line to <see cref="Warnings"/>.</summary>
-    public static Config Warning(string line)
-    {
-        var fields = new HoconFields();
-        fields.Add([Warnings, line], new HoconFields());
-        return new HoconSubstitution(fields, Config.Empty, _ => null).Make();
     }
 
     private static HoconFields Read(string path, int depth, string place, Reading reading)
@@ -74,16 +62,14 @@ internal static class HoconFile
         var file = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(by))!, inclusion.File);
         string[] found = MayExist(file) ? [file] : [.. Extensions.Select(extension => file + extension).Where(MayExist)];
         if (found.Length > 1)
-            Skip(inclusion.File + Extensions[1]);
+            throw Ambiguous();
         if (found.Length > 0 || inclusion.IsRequired)
             return Read(found.FirstOrDefault(file), depth + 1, inclusion.Place, reading);
         if (inclusion.File.AsSpan().ContainsAny("*?$") || Directory.Exists(file))
-            Skip(inclusion.File);
+            throw Ambiguous();
         return new HoconFields();
 
-        void Skip(string name) =>
-            reading.Skipped.Add(
-                [Warnings, IgnoredSettings.Line($"include \"{name}\"", "include each file by its name")], new HoconFields());
+        SettingsException Ambiguous() => new($"{by}: include \"{inclusion.File}\" does not name one file: include each by its full name");
     }
 
     // File.Exists is also false in a directory that cannot be entered, although a file there may hold security settings.
@@ -121,8 +107,6 @@ internal static class HoconFile
     private sealed class Reading
     {
         private int _bytes;
-
-        public HoconFields Skipped { get; } = new();
 
         public byte[] Read(string path)
         {

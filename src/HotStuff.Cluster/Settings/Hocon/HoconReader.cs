@@ -105,7 +105,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
             else
             {
                 var start = _at;
-                while (!AtEnd && !EndsKey.Contains(Current) && !text.AsSpan(_at).StartsWith("+="))
+                while (!AtEnd && !EndsKey.Contains(Current) && !AtComment() && !text.AsSpan(_at).StartsWith("+="))
                     _at++;
                 path.Add(text[start.._at].Trim());
                 if (path[^1].Length == 0)

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A host's wish to exit when a read has run for this long. Nothing else can interrupt the state machine.</summary>
+/// <summary>Ends the process when a read has run for this long. Nothing else can interrupt the state machine.</summary>
 internal sealed record ReadTimeout(TimeSpan After, Action Exit);
 
 /// <summary>Logs a request that hangs, and applies the <see cref="ReadTimeout"/>.</summary>

@@ -81,7 +81,7 @@ internal sealed class NodeCommand : HostCommand
             arguments.GetValue(_config),
             Environment.GetEnvironmentVariables(),
             KeysGiven(arguments),
-            settings => RunAsync(settings, arguments, stop.Token));
+            settings => RunAsync(settings with { ExitAfterHungRead = OwnProcess.ExitAfterHungRead }, arguments, stop.Token));
     }
 
     private async Task<int> RunAsync(NodeSettings settings, ParseResult arguments, CancellationToken stop)

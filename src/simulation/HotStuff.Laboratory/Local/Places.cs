@@ -131,7 +131,7 @@ internal static class Places
     }
 
     private static int ReadDelay(Row row, string cell) =>
-        Units.TryParseDuration(cell, out var delay, out _) && delay.TotalMilliseconds is >= 0 and <= MaxMs
+        Units.TryParseDuration(cell, out var delay, out _, unit: "ms") && delay.TotalMilliseconds is >= 0 and <= MaxMs
             ? (int)Math.Round(delay.TotalMilliseconds, MidpointRounding.AwayFromZero)
             : throw ProblemException.Usage($"{row.Position}: '{row.Name}' has the delay '{cell}'; allowed: 0 to {MaxMs} ms");
 

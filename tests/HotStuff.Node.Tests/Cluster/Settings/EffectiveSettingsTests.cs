@@ -4,7 +4,7 @@ using Akka.Event;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A setting takes effect, or the node says that it does not.</summary>
+/// <summary>A setting takes effect, or the node does not start.</summary>
 public sealed class EffectiveSettingsTests : IAsyncLifetime
 {
     private const string DotNetty = "akka.remote.enabled-transports = [akka.remote.dot-netty.tcp]";
@@ -17,34 +17,55 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     public Task DisposeAsync() => _chain.DisposeAsync().AsTask();
 
     [Theory]
-    [Trait("Run", "long")]
-    [InlineData("akka.loglevel = DEBUG", "akka.loglevel is ignored: set hotstuff.log-level instead")]
-    [InlineData("akka.remote.dot-netty.tcp.port = 1", "akka.remote.dot-netty.tcp.port is ignored: set hotstuff.consensus.port instead")]
-    [InlineData("akka.actor.serialize-messages = on", "akka.actor.serialize-messages is ignored: a replica needs its own value")]
-    [InlineData("akka.remote.handshake-timout = 1s", "akka.remote.handshake-timout is ignored: did you mean akka.remote.handshake-timeout?")]
-    [InlineData("akka { extensions = [], log-level = DEBUG, mine.key = 1 }", "akka.log-level is ignored: set hotstuff.log-level instead")]
-    [InlineData("akka.persistence { a = 1, b = 2 }", "akka.persistence is ignored: ")]
-    [InlineData("akka.cluster.seed-nodes = []", "akka.cluster.seed-nodes is ignored: set hotstuff.ops.seeds instead")]
-    [InlineData("akka { hotstuff.tls = off }", "akka.hotstuff.tls is ignored: set hotstuff.tls instead")]
-    [InlineData("production.hotstuff.tls = required", "production.hotstuff.tls is ignored: set hotstuff.tls instead")]
-    [InlineData(DotNetty, "hotstuff.tls does not encrypt connections between replicas")]
-    public async Task A_node_warns_once_of_a_setting_that_has_no_effect(string text, string warning)
-    {
-        await RunAsync(text);
+    [InlineData("akka.loglevel = DEBUG", "akka.loglevel has no effect: set hotstuff.log-level instead")]
+    [InlineData("akka.remote.dot-netty.tcp.port = 1", "akka.remote.dot-netty.tcp.port has no effect: set hotstuff.consensus.port instead")]
+    [InlineData("akka.actor.serialize-messages = on", "akka.actor.serialize-messages has no effect: a replica needs its own value")]
+    [InlineData("akka.remote.handshake-timout = 1s", "akka.remote.handshake-timout has no effect: did you mean akka.remote.handshake-timeout?")]
+    [InlineData("akka { extensions = [], log-level = DEBUG, mine.key = 1 }", "akka.log-level has no effect: set hotstuff.log-level instead")]
+    [InlineData("akka.persistence { a = 1, b = 2 }", "akka.persistence has no effect: ")]
+    [InlineData("akka.cluster.seed-nodes = []", "akka.cluster.seed-nodes has no effect: set hotstuff.ops.seeds instead")]
+    [InlineData("akka { hotstuff.tls = off }", "akka.hotstuff.tls has no effect: set hotstuff.tls instead")]
+    [InlineData("production.hotstuff.tls = required", "production.hotstuff.tls has no effect: set hotstuff.tls instead")]
+    [InlineData("akka.remote.handshake-timeout = 15", "akka.remote.handshake-timeout is '15'; allowed: a duration with a unit")]
+    [InlineData("akka.hotstuff.archive-directory = a", "akka.hotstuff.archive-directory has no effect: set hotstuff.archive-directory")]
+    [InlineData("hotstuff.view-timeout.base = 2", "hotstuff.view-timeout.base is '2', which needs a unit")]
+    [InlineData("\"HotStuff:DataDirectory\": x", "\"HotStuff:DataDirectory\" has no effect: set hotstuff.data-directory instead")]
+    [InlineData("hotstuff { \"http.enabled\": false }", "hotstuff.\"http.enabled\" has no effect: set hotstuff.http.enabled instead")]
+    [InlineData("HOTSTUFF__TLS=off", "HOTSTUFF__TLS has no effect: set hotstuff.tls instead")]
+    [InlineData("HOTSTUFF__TSL=off", "HOTSTUFF__TSL has no effect: hotstuff settings lists all keys")]
+    [InlineData("\"akka.log-dead-letters\" = on", "\"akka.log-dead-letters\" has no effect: set akka.log-dead-letters instead")]
+    [InlineData("petabridge.cmd.port = 1", "petabridge.cmd.port has no effect: set hotstuff.commands.port instead")]
+    [InlineData("hotstuff { include \"conf.d/*.conf\" }", "include \"conf.d/*.conf\" does not name one file")]
+    [InlineData("hotstuff.data-directory = ${hotstuff.durability}${hotstuff.tls}", "hotstuff.durability is overridden outside ")]
+    public async Task A_node_does_not_start_with_a_setting_that_would_have_no_effect_or_another_one(string text, string problem) =>
+        Assert.Contains(problem, (await Assert.ThrowsAsync<SettingsException>(() => RunAsync(text))).Message, StringComparison.Ordinal);
 
-        Assert.StartsWith(warning, Assert.Single(Warnings()), StringComparison.Ordinal);
+    [Fact]
+    public void A_custom_section_may_hold_the_values_of_another_environment()
+    {
+        var settings = Read("""
+            staging.hotstuff.data-directory = small
+            production.hotstuff.data-directory = large
+            hotstuff = ${production.hotstuff}
+            """);
+
+        Assert.Equal("large", settings.DataDirectory);
     }
 
     [Theory]
-    [InlineData("\"HotStuff:DataDirectory\": x", "\"HotStuff:DataDirectory\" is ignored: set hotstuff.data-directory instead")]
-    [InlineData("hotstuff { \"http.enabled\": false }", "hotstuff.\"http.enabled\" is ignored: set hotstuff.http.enabled instead")]
-    [InlineData("HOTSTUFF__TLS=off", "HOTSTUFF__TLS is ignored: set hotstuff.tls instead")]
-    [InlineData("HOTSTUFF__TSL=off", "HOTSTUFF__TSL is ignored: hotstuff settings lists all keys")]
-    [InlineData("\"akka.log-dead-letters\" = on", "\"akka.log-dead-letters\" is ignored: set akka.log-dead-letters instead")]
-    [InlineData("petabridge.cmd.port = 1", "petabridge.cmd.port is ignored: set hotstuff.commands.port instead")]
-    [InlineData("hotstuff { include \"conf.d/*.conf\" }", "include \"conf.d/*.conf\" is ignored: include each file by its name")]
-    public void A_key_in_another_form_is_reported_with_the_right_one(string text, string warning) =>
-        Assert.Equal([warning], IgnoredSettings.Warnings(Read(text)));
+    [InlineData("//")]
+    [InlineData("#")]
+    public void A_comment_may_stand_between_a_section_and_its_brace(string sign) =>
+        Assert.Equal("large", Read($"hotstuff {sign} the node in the north\n{{\n  data-directory = large\n}}").DataDirectory);
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_node_warns_once_of_a_transport_that_does_not_encrypt()
+    {
+        await RunAsync(DotNetty);
+
+        Assert.StartsWith("hotstuff.tls does not encrypt connections between", Assert.Single(Warnings()), StringComparison.Ordinal);
+    }
 
     [Fact]
     [Trait("Run", "long")]
@@ -74,25 +95,19 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     [InlineData($"hotstuff.tls = required, {DotNetty}", "hotstuff.tls is 'required', which akka.remote.dot-netty.tcp does not apply")]
     [InlineData("hotstuff.tls = required, akka.remote.sockets.transport-class = Own", "hotstuff.tls is 'required', which Own does not")]
     [InlineData("akka.remote.enabled-transports = [akka.remote.sockets, own]", "as its only element")]
-    [InlineData("HOTSTUFF__TLS=required", "protection would be missing: set hotstuff.tls instead")]
-    [InlineData("HOTSTUFF_COMMANDS_TOKEN_FILE=t", "protection would be missing: set hotstuff.commands.token-file instead")]
-    [InlineData("akka.hotstuff.commands.token-file = t", "protection would be missing: set hotstuff.commands.token-file instead")]
+    [InlineData("HOTSTUFF__TLS=required", "has no effect: set hotstuff.tls instead")]
+    [InlineData("HOTSTUFF_COMMANDS_TOKEN_FILE=t", "has no effect: set hotstuff.commands.token-file instead")]
+    [InlineData("akka.hotstuff.commands.token-file = t", "has no effect: set hotstuff.commands.token-file instead")]
     public async Task A_node_does_not_start_without_the_protection_that_its_file_asks_for(string text, string problem) =>
         Assert.Contains(problem, (await Assert.ThrowsAsync<SettingsException>(() => RunAsync(text))).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void An_override_that_substitutions_do_not_see_is_reported() => Assert.StartsWith(
-        "hotstuff.durability is overridden outside ",
-        Assert.Single(IgnoredSettings.Warnings(Read("hotstuff.data-directory = ${hotstuff.durability}${hotstuff.tls}"))),
-        StringComparison.Ordinal);
-
-    [Fact]
-    public void An_include_that_matches_two_files_names_the_one_that_is_not_read()
+    public void An_include_that_matches_two_files_is_an_error()
     {
         File.WriteAllText(Path.Combine(_chain.Directory, "both.conf"), "{}");
         File.WriteAllText(Path.Combine(_chain.Directory, "both.json"), "{}");
 
-        Assert.Equal(["include \"both.json\" is ignored: include each file by its name"], IgnoredSettings.Warnings(Read("include \"both\"")));
+        Assert.Contains("does not name one file", Assert.Throws<SettingsException>(() => Read("include \"both\"")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,7 +116,7 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
         var settings = Read("hotstuff.signer.token-file = pasted");
 
         Assert.EndsWith("hotstuff.signer.token-file = (hidden)", ChangedSettings.Describe(settings.Source, []), StringComparison.Ordinal);
-        Assert.Equal(["hotstuff.signer.token-file is ignored: hotstuff.signer.address is not set"], IgnoredSettings.Warnings(settings));
+        Assert.Equal(["hotstuff.signer.token-file is ignored: hotstuff.signer.address is not set"], IdleSettings.Warnings(settings));
     }
 
     [Fact]

@@ -7,7 +7,6 @@ namespace HotStuff.Cluster.Tests;
 public sealed class WrittenValueTests
 {
     [Theory]
-    [InlineData("500")]
     [InlineData("500MS")]
     [InlineData("0.5 S")]
     [InlineData("0.5 sec")]
@@ -29,7 +28,7 @@ public sealed class WrittenValueTests
     [InlineData("1min", 60)]
     [InlineData("1m30s", 90)]
     [InlineData("1 m 30 s", 90)]
-    [InlineData("90_000", 90)]
+    [InlineData("90_000ms", 90)]
     [InlineData("90 000 ms", 90)]
     public void A_longer_duration_has_many_spellings(string text, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), Read("RECOVERY_TIMEOUT", text).Pacemaker.RecoveryTimeout);
@@ -72,6 +71,7 @@ public sealed class WrittenValueTests
 
     [Theory]
     [InlineData("VIEW_TIMEOUT__BASE", "1,500 ms", ", whose comma could be a decimal or a thousands separator; allowed: 1 ms to 10 m")]
+    [InlineData("VIEW_TIMEOUT__BASE", "2", ", which needs a unit: ns, us, ms, s, m, h or d; allowed: 1 ms to 10 m")]
     [InlineData("VIEW_TIMEOUT__BASE", "2 fortnights", ", whose unit is not one of ns, us, ms, s, m, h or d; allowed: 1 ms to 10 m")]
     [InlineData("VIEW_TIMEOUT__BASE", "1 2 s", "; allowed: 1 ms to 10 m")]
     [InlineData("BOUNDS__MEMPOOL_BYTES", "1 gig", ", whose unit is not one of B, kB, KiB, MB, MiB, GB or GiB; allowed: 64 KiB to 16 GiB")]

@@ -142,7 +142,6 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
             ["Logging"] = new JsonObject { ["LogLevel"] = new JsonObject { ["Microsoft.AspNetCore"] = "Warning" } },
             ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
             ["HotStuffClient"] = client,
-            [HostSection.Name] = new JsonObject { [HostSection.ExitAfterHungRead] = "20 s" },
         };
         ConfigurationFile.Replace(Path.Combine(node, AppSettings.FileName), GenesisFile.ToBytes(json));
     }

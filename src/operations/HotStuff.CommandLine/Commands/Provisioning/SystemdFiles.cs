@@ -90,12 +90,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         WorkingDirectory={Home}/{role}
         ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}
         ExecStart={CommandOf(role)}{(role == ReplicaMachine.Node && machine.Program is not null ? JournalFormat : "")}
-        Restart=on-failure
+        Restart=always
         RestartSec=5
-        # A node that an operator has killed with pbm stays down. Crashes and signals still cause a restart.
+        # A node that an operator has killed with pbm stays down. So does one that systemctl has stopped.
         RestartPreventExitStatus={OwnProcess.KilledCode}
-        # SIGHUP can still end a program while it starts, which systemd would take for a clean exit.
-        RestartForceExitStatus=SIGHUP
         LimitNOFILE=65536
 
         {Sandbox}
