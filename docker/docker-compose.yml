@@ -158,7 +158,7 @@ services:
     healthcheck:
       disable: true
     command: ["bench", "--genesis", "/keys/genesis.json", "--client-key", "/keys/client.key", "--grant", "/keys/client.grant",
-      "--outstanding", "200", "--duration", "20"]
+      "--outstanding", "200", "--duration", "20s"]
     volumes: ["access:/keys:ro"]
 
   prometheus:

@@ -68,7 +68,7 @@ holds "a replica cannot send operator commands to another" refuses_commands
 
 say "under load a seed is killed, and comes back"
 $compose -p $project run -d client bench --genesis /keys/genesis.json --client-key /keys/client.key --grant /keys/client.grant \
-  --rate 200 --duration 3000 --warmup 1 > "$log" 2>&1 || tail -20 "$log"
+  --rate 200 --duration 3000s --warmup 1s > "$log" 2>&1 || tail -20 "$log"
 $engine kill "$(container seed-1)" > /dev/null
 holds "commands are still executed" makes_progress
 holds "the seed is shown as unreachable" within shows replica-1 "seed-1.*unreachable"
@@ -113,7 +113,7 @@ $engine start "$(container replica-2)" > /dev/null
 holds "it catches up" within caught_up replica-2
 epoch() { $compose -p $project run --rm -T operator epoch "$@"; }
 epoch draft --genesis /keys/genesis.json --replace 3 --hosts replica-4 --out /keys/next.json
-epoch approve /keys/next.json --genesis /keys/genesis.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
+epoch approve --yes /keys/next.json --genesis /keys/genesis.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
 $compose -p $project run --rm -T keys > "$log" 2>&1 || tail -20 "$log"
 # The epoch does not change yet, but the other replicas now accept connections from the new one.
 epoch submit /keys/next.json --genesis /keys/genesis.json

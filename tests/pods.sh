@@ -78,7 +78,7 @@ wait_for_chain() {
 key_of() { echo "$work/production/$1/$holder/replica-${1#h-}.key"; }
 
 enact() {
-  for pod in "${pods[@]}"; do operator epoch approve "$1" --key "$(key_of "$pod")" --genesis genesis.json; done
+  for pod in "${pods[@]}"; do operator epoch approve --yes "$1" --key "$(key_of "$pod")" --genesis genesis.json; done
   operator epoch submit "$1" --genesis genesis.json
 }
 
@@ -137,7 +137,7 @@ operator epoch draft --genesis genesis.json --rotate 0
 mv production/operator/replica-0.key.next "$key.next"
 sed -i '/replica-0.key$/{p;s/$/.next/}' production/kustomization.yaml
 apply production
-operator epoch approve epoch-1.json --key "$key.next" --genesis genesis.json
+operator epoch approve --yes epoch-1.json --key "$key.next" --genesis genesis.json
 enact epoch-1.json
 write_value second
 eventually has_epochs data-h-0/node 1

@@ -33,7 +33,8 @@ close_books() {
 }
 
 verify_receipts() {
-  succeeds auditor hotstuff verify receipt.json --genesis first-genesis.json
+  # The keys that signed the first receipt are retired, so remembered epochs would not confirm it.
+  succeeds auditor env HOTSTUFF_EPOCHS_DIRECTORY=off hotstuff verify receipt.json --genesis first-genesis.json
   says "\"payer\":\"${company[alpha]}\",\"payee\":\"${company[beta]}\",\"cents\":$first_cents"
   as auditor jq '.height += 1' receipt.json | as auditor tee altered.json > /dev/null
   fails auditor hotstuff verify altered.json --genesis first-genesis.json

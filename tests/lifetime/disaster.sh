@@ -71,7 +71,7 @@ begin_lost_epoch() {
   step 'an epoch begins that no copy has'
   draft alpha --sessions $((9000 + epoch))
   approve "${members[@]}"
-  succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120
+  succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120s
   eventually "$hostile is in that epoch" status_shows "any(.id == ${replica[$hostile]} and .condition == \"ready\")"
   rm "$work"/*/"$draft_file"
 }

@@ -33,7 +33,7 @@ approve() {
 }
 
 submit() {
-  succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120
+  succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120s
   epoch=$((epoch + 1))
   [ "${tool[alpha]}" != released ] || return 0
   succeeds alpha hotstuff epoch status --genesis genesis.json --genesis-out recent.json --json replicas.json

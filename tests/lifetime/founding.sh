@@ -81,6 +81,6 @@ adopt_new_terms() {
 
 # This build disseminates the commands of full blocks separately, and the release must still receive complete blocks.
 fill_blocks() {
-  succeeds "$hostile/production/operator" hotstuff bench --payload 1024 --outstanding 2000 --duration 1 --warmup 0 \
+  succeeds "$hostile/production/operator" hotstuff bench --payload 1024 --outstanding 2000 --duration 1s --warmup 0 \
     --genesis genesis.json --client-key client.key --grant client.grant
 }

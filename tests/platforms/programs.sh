@@ -27,6 +27,6 @@ run_demo() {
   publish_program "$platform"
   step "the demo on $platform"
   # QEMU is too slow for the default number of commands and the default view timeout.
-  [ "$platform" != linux-arm64 ] || options=(--requests 600 --timeout 5000)
+  [ "$platform" != linux-arm64 ] || options=(--requests 600 --timeout 5000ms)
   "$CACHE/programs/$platform/hotstuff" demo --base-port "$BASE_PORT" "${options[@]}" < /dev/null
 }

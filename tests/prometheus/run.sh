@@ -35,7 +35,7 @@ promtool check config "$files/prometheus.yml"
 prometheus --config.file="$files/prometheus.yml" --storage.tsdb.path="$files/data" --web.listen-address="127.0.0.1:$((port + 490))" 2> "$files/prometheus.log" &
 prometheus=$!
 
-"$hotstuff" bench --genesis "$cluster/genesis.json" --rate 200 --duration 60 --warmup 1 > "$files/bench.log" &
+"$hotstuff" bench --genesis "$cluster/genesis.json" --rate 200 --duration 60s --warmup 1s > "$files/bench.log" &
 load=$!
 sleep 20
 "$hotstuff" pbm "127.0.0.1:$((port + 401))" hotstuff kill

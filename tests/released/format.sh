@@ -19,7 +19,7 @@ move() {
   for i in 0 1 2; do
     quietly "${tool[new]}" epoch approve epoch-1.json --genesis genesis.json --key "$i/replica-$i.key" --digest "$digest"
   done
-  quietly "${tool[new]}" epoch submit epoch-1.json --genesis genesis.json --wait 120
+  quietly "${tool[new]}" epoch submit epoch-1.json --genesis genesis.json --wait 120s
 }
 is_closed() { call 0 "/lots/$(jq -r .id <<< "$1")" | jq -e .isClosed > /dev/null; }
 # ids_in NAME: the lots for which the audit has seen that command change the state.

@@ -53,7 +53,7 @@ executed_by() {
   curl -fs "http://127.0.0.1:$((port + 300 + $1))/metrics" | awk '/^hotstuff_commands_total/ { sum += $2 } END { printf "%d", sum }'
 }
 start_load() {
-  "$new" bench --check --duration 5 --warmup 0 --outstanding 8 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 &
+  "$new" bench --check --duration 5s --warmup 0 --outstanding 8 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 &
   pids[4]=$!
 }
 finish_load() {
@@ -80,7 +80,7 @@ replace() {
     finish_load "$1"
   done
   # Fill the blocks, so that this build disseminates their commands separately. The old binaries must still receive complete blocks.
-  "$new" bench --payload 1024 --duration 1 --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
+  "$new" bench --payload 1024 --duration 1s --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
     cat "$chain/load.log"
     fail "full blocks failed after replica $1 changed its binary"
   }
@@ -105,7 +105,10 @@ agree() {
 change_epoch() {
   local next=$chain/epoch-$2.json
   "$1" epoch draft --leaders "$3" --genesis "$chain/genesis.json" --out "$next"
-  "$1" epoch approve "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
+  local yes=()
+  # The first releases neither ask nor have this option.
+  [[ $("$1" epoch approve --help) != *--yes* ]] || yes=(--yes)
+  "$1" epoch approve "${yes[@]}" "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
   "$1" epoch submit "$next" --genesis "$chain/genesis.json"
   visit
 }

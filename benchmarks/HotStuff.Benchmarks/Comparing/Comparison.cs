@@ -141,7 +141,7 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         await StartAsync(etcd);
         var value = RandomNumberGenerator.GetBytes(1024);
         var (places, condition) = distanceMs is null ? ("", "") : ("--places places.txt", $", one server {distanceMs} ms away");
-        var load = $"--payload {value.Length} --warmup 12 --duration 5";
+        var load = $"--payload {value.Length} --warmup 12s --duration 5s";
         for (var round = 0; round < options.Rounds; round++)
         {
             using var bench = new Servers(cancellation);

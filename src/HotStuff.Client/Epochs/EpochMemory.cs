@@ -45,6 +45,10 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     /// <summary>The same with the forgotten epochs, until new ones replace them. A salvage must repeat their changes of keys.</summary>
     public EpochChain RecallWithLost() => Recall() is var known && known.Merge(Read(LostPath), out _) is { } longer ? longer : known;
 
+    /// <summary>The error for a file that the genesis file accepts, but the remembered epochs do not.</summary>
+    public string NotConfirmed(string subject, string why) =>
+        $"{subject} is not confirmed by the later epochs in {FilePath}: {why}. {Variable}=off checks it against the genesis file alone";
+
     /// <summary>Adds epochs, unless another history is remembered. Returns why the file cannot be written, or null.</summary>
     public string? Remember(EpochChain epochs) =>
         Update(known => known.Merge(epochs.Since(Epoch.Genesis), out _) ?? known);

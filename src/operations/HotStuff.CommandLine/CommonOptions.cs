@@ -13,11 +13,18 @@ internal static class CommonOptions
     public static Option<string> LocalDirectory() => NewOption.Text("--dir", "The directory of a local cluster", DefaultDirectory, "DIR");
 
     /// <summary>For the commands that use a chain's files.</summary>
-    public static Option<string> Directory() => NewOption.Text(
-        "--dir", $"The folder with genesis.json: {DefaultDirectory} if it has one, or else the current folder", FindDirectory(), "DIR");
+    public static Option<string?> Directory() => NewOption.OptionalText(
+        "--dir", $"The folder with genesis.json; by default the current folder or {DefaultDirectory}, if only one of them has it", "DIR");
 
-    public static string FindDirectory() =>
-        !File.Exists($"{DefaultDirectory}/genesis.json") && File.Exists("genesis.json") ? WorkingDirectory : DefaultDirectory;
+    /// <summary>The folder of a command that names none.</summary>
+    /// <exception cref="ProblemException">Two folders could be meant.</exception>
+    public static string FindDirectory() => (File.Exists("genesis.json"), File.Exists($"{DefaultDirectory}/genesis.json")) switch
+    {
+        (true, true) => throw ProblemException.Usage(
+            $"both the current folder and {DefaultDirectory} have a genesis.json: choose one with --dir . or --dir {DefaultDirectory}"),
+        (true, false) => WorkingDirectory,
+        _ => DefaultDirectory,
+    };
 
     public static Option<string?> Genesis(string description) => NewOption.OptionalText("--genesis", description, "FILE");
 
@@ -73,8 +80,8 @@ internal static class CommonOptions
         }
     }
 
-    public static Genesis FindGenesis(string? genesisFile, string directory) => genesisFile is null
-        ? new ClusterDirectory(directory).LoadGenesis()
+    public static Genesis FindGenesis(string? genesisFile, string? directory) => genesisFile is null
+        ? new ClusterDirectory(directory ?? FindDirectory()).LoadGenesis()
         : HotStuff.Crypto.Genesis.Load(genesisFile);
 
     /// <exception cref="ProblemException">The protocol does not support this cluster size.</exception>

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using System.CommandLine.Parsing;
 using System.Runtime.InteropServices;
 using System.Text.Unicode;
 using HotStuff.Hosting;
@@ -17,13 +16,10 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 
     public ParseResult Parse(string[] arguments)
     {
-        var files = new ArgumentFiles();
-        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = files.TryReplace };
         var asked = commands.Where(command => arguments is [var first, ..] && command.Name == first).ToArray();
-        var root = Create(asked.Length > 0 ? asked : commands);
-        return root.Subcommands.OfType<KvCommand>().Any()
-            ? ValueArgument.Parse(arguments, files, words => root.Parse(words, configuration))
-            : root.Parse(arguments, configuration);
+        // The arguments of kv are users' data, which must never name a file.
+        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = arguments is ["kv", ..] ? null : ArgumentFile.TryRead };
+        return Create(asked.Length > 0 ? asked : commands).Parse(arguments, configuration);
     }
 
     public async Task<int> RunAsync(string[] arguments)
@@ -142,58 +138,4 @@ internal sealed class Interruption : IDisposable
         // Cancel off the signal thread, because cancellation callbacks could wait for another signal.
         ThreadPool.QueueUserWorkItem(static source => source.Cancel(), _source, preferLocal: false);
     }
-}
-
-/// <summary>Expands response files: <c>@FILE</c> stands for the file's arguments, <c>@@TEXT</c> for the literal <c>@TEXT</c>.</summary>
-internal sealed class ArgumentFiles
-{
-    // A command line may be parsed several times, but a pipe can be read only once.
-    private readonly Dictionary<string, byte[]> _files = new(StringComparer.Ordinal);
-    private string? _literal;
-
-    /// <summary>Expands an argument, given without its leading @.</summary>
-    public bool TryReplace(string word, out IReadOnlyList<string>? replacement, out string? error)
-    {
-        (replacement, error) = (null, null);
-        if (word == _literal)
-        {
-            // The parser immediately tries to expand the literal that replaced @@ below.
-            _literal = null;
-            return false;
-        }
-
-        if (word.StartsWith('@'))
-        {
-            _literal = word[1..];
-            replacement = [word];
-            return true;
-        }
-
-        var isNew = !_files.TryGetValue(word, out var content);
-        try
-        {
-            _files[word] = content ??= BoundedFile.Read(word);
-            replacement = [.. Words(TextEncoding.Read(content))];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            error = $"'@{word}' takes arguments from the file {word}, which cannot be read: {FileErrors.CauseOf(word, e)}; "
-                + $"for the text itself write '@@{word}'";
-            return false;
-        }
-        catch (FormatException e)
-        {
-            error = $"{word}: {e.Message}";
-            return false;
-        }
-
-        // An interactive user may not have meant a file.
-        if (isNew && !Console.IsErrorRedirected)
-            Console.Error.WriteLine($"hotstuff: '@{word}' took arguments from the file {word}; for the text itself write '@@{word}'");
-        return true;
-    }
-
-    private static IEnumerable<string> Words(string text) => text.Split(['\r', '\n'], StringSplitOptions.TrimEntries)
-        .Where(line => line is [not '#', ..])
-        .SelectMany(CommandLineParser.SplitCommandLine);
 }

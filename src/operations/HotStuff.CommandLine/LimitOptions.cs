@@ -99,9 +99,8 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     public static string CheckpointsOf(ProtocolLimits limits) => limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
 
     /// <summary>The limits of the next epoch.</summary>
-    /// <remarks>Scripts for 0.4.0 pass <c>--typed-format 3</c> with each feature that needs it. The draft keeps a later format.</remarks>
     public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current) =>
-        arguments.GivenValue(TypedFormat) is { } lower && lower < Math.Min(current.TypedFormat, 3)
+        arguments.GivenValue(TypedFormat) is { } lower && lower < current.TypedFormat
             ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}")
             : WithGiven(arguments, arguments.GivenValue(Wide) ? Widened(current) : current);
 

@@ -13,21 +13,21 @@ internal static class NewOption
     private static readonly Kind<long> SizeLimit = new("BYTES", "none, or a size in bytes, or with KiB, MiB or GiB,", Units.TryParseBytes);
 
     private static readonly Kind<int> WholeMilliseconds = new(
-        "MS", "a whole number of milliseconds", (string text, out int value, out string? problem) =>
+        "DURATION", "whole milliseconds", (string text, out int value, out string? problem) =>
     {
         var found = Units.TryParseDuration(text, out var duration, out problem)
             && double.IsInteger(duration.TotalMilliseconds) && Math.Abs(duration.TotalMilliseconds) <= int.MaxValue;
         value = found ? (int)duration.TotalMilliseconds : default;
         return found;
-    });
+    }, Unit: "ms");
 
     private static readonly Kind<double> SecondsOfTime = new(
-        "SECONDS", "a number of seconds", (string text, out double value, out string? problem) =>
+        "DURATION", "a duration", (string text, out double value, out string? problem) =>
     {
-        var found = Units.TryParseDuration(text, out var duration, out problem, unit: "s");
+        var found = Units.TryParseDuration(text, out var duration, out problem);
         value = duration.TotalSeconds;
         return found;
-    });
+    }, Unit: "s");
 
     private static readonly Kind<double> CommandsPerSecond = new("R", "a number of commands per second", Units.TryParseNumber);
 
@@ -60,7 +60,7 @@ internal static class NewOption
         Number(name, description, defaultValue, min, max, WholeMilliseconds);
 
     public static Option<int?> OptionalMilliseconds(string name, string description, int min, int max) =>
-        OptionalNumber(name, $"{description} ({min} to {max})", min, max, WholeMilliseconds);
+        OptionalNumber(name, $"{description} ({WholeMilliseconds.Range(min, max)})", min, max, WholeMilliseconds);
 
     public static Option<double> Seconds(string name, string description, double defaultValue, double min, double max) =>
         Number(name, description, defaultValue, min, max, SecondsOfTime);
@@ -162,10 +162,10 @@ internal static class NewOption
         return text;
     }
 
-    private static Option<T> Number<T>(string name, string description, T defaultValue, T min, T max, Kind<T> kind)
-        where T : struct, IComparable<T> => new(name)
+    private static QuantityOption<T> Number<T>(string name, string description, T defaultValue, T min, T max, Kind<T> kind)
+        where T : struct, IComparable<T> => new QuantityOption<T>(name, kind.Unit)
         {
-            Description = $"{description} ({min} to {max})",
+            Description = $"{description} ({kind.Range(min, max)})",
             HelpName = kind.HelpName,
             DefaultValueFactory = _ => defaultValue,
             CustomParser = result => ParseNumber(result, name, min, max, kind) ?? default,
@@ -185,10 +185,19 @@ internal static class NewOption
         var text = result.Tokens[0].Value;
         if (kind.TryParse(text, out var value, out var problem) && value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0)
             return value;
-        result.AddError($"{name} is '{text}'{(problem is null ? "" : $", {problem}")}; allowed: {kind.Description} from {min} to {max}");
+        result.AddError(
+            $"{name} is '{text}'{(problem is null ? "" : $", {problem}")}; allowed: {kind.Description} from {kind.Range(min, max)}");
         return null;
     }
 
+    private sealed class QuantityOption<T>(string name, string unit) : Option<T>(name), IQuantityOption
+    {
+        public string Unit => unit;
+    }
+
     /// <summary>A numeric unit: its help placeholder, its description in errors, and its parser.</summary>
-    private sealed record Kind<T>(string HelpName, string Description, TryParse<T> TryParse);
+    private sealed record Kind<T>(string HelpName, string Description, TryParse<T> TryParse, string Unit = "")
+    {
+        public string Range(T min, T max) => $"{min}{Unit} to {max}{Unit}";
+    }
 }

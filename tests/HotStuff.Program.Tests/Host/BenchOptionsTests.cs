@@ -12,10 +12,10 @@ public sealed class BenchOptionsTests
     [InlineData("--check is a closed loop in this process; it cannot be combined with --client-processes", "--check", "--client-processes", "1")]
     [InlineData("--client-processes is '5'; it must be at most --clients, which is 4", "--client-processes", "5")]
     [InlineData("--crashed is '2'; 4 replicas tolerate at most 1", "--crashed", "2")]
-    [InlineData("--kill-leader-at makes 2 of 4 replicas faulty; they tolerate at most 1", "--crashed", "1", "--kill-leader-at", "1")]
-    [InlineData("--kill-leader-at kills a process; it cannot be combined with --in-process", "--in-process", "--kill-leader-at", "1")]
+    [InlineData("--kill-leader-at makes 2 of 4 replicas faulty; they tolerate at most 1", "--crashed", "1", "--kill-leader-at", "1s")]
+    [InlineData("--kill-leader-at kills a process; it cannot be combined with --in-process", "--in-process", "--kill-leader-at", "1s")]
     [InlineData("--signers starts processes; it cannot be combined with --in-process", "--in-process", "--signers")]
-    [InlineData("--delay is only for a cluster that bench starts itself; it cannot be combined with --genesis", "--genesis", "x", "--delay", "1")]
+    [InlineData("--delay is only for a cluster that bench starts itself; it cannot be combined with --genesis", "--genesis", "x", "--delay", "1ms")]
     [InlineData("--wide is only for a cluster that bench starts itself; it cannot be combined with --genesis", "--genesis", "x", "--wide")]
     [InlineData(
         "--client-key is for a running chain with authorities; it needs --genesis", "--client-key", "x", "--grant", "x")]
@@ -43,7 +43,7 @@ public sealed class BenchOptionsTests
     [Fact]
     public void A_delay_is_a_setting_of_all_nodes()
     {
-        var settings = Read("--delay", "40").Cluster.NodeConfiguration();
+        var settings = Read("--delay", "40ms").Cluster.NodeConfiguration();
 
         Assert.Contains("consensus.test-delay = 40 ms", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("test-delay", Read().Cluster.NodeConfiguration(), StringComparison.Ordinal);

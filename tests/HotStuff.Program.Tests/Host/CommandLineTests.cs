@@ -11,7 +11,7 @@ public sealed class CommandLineTests
     {
         Assert.Equal(LaboratoryCommands.All.Select(command => command.Name), OperatingCommands.Others);
 
-        var result = await InProcess.RunAsync(new HostCommandLine(OperatingCommands.Of()), "bench", "--duration", "5");
+        var result = await InProcess.RunAsync(new HostCommandLine(OperatingCommands.Of()), "bench", "--duration", "5s");
 
         Assert.StartsWith("hotstuff: this build has no 'bench': ", result.FailedWith(2), StringComparison.Ordinal);
     }
@@ -20,10 +20,10 @@ public sealed class CommandLineTests
     [InlineData("--replicas is '0'; allowed: a whole number from 1 to 100", "bench", "--replicas", "0")]
     [InlineData("--replicas is 'four'; allowed: a whole number from 1 to 100", "demo", "--replicas", "four")]
     [InlineData("--durability is 'paper'; allowed: fsync, os, memory", "bench", "--durability", "paper")]
-    [InlineData("--duration is '-1'; allowed: a number of seconds from 0.1 to 86400", "bench", "--duration", "-1")]
-    [InlineData("--timeout is '0'; allowed: a whole number of milliseconds from 1 to 600000", "up", "--timeout", "0")]
+    [InlineData("--duration is '-1s'; allowed: a duration from 0.1s to 86400s", "bench", "--duration", "-1s")]
+    [InlineData("--timeout is '0'; allowed: whole milliseconds from 1ms to 600000ms", "up", "--timeout", "0")]
     [InlineData("--outstanding is '2'; it must be at least --clients, which is 4", "bench", "--outstanding", "2", "--clients", "4")]
-    [InlineData("--kill-leader-at is '9'; it must be less than --duration, which is 5", "bench", "--duration", "5", "--kill-leader-at", "9")]
+    [InlineData("--kill-leader-at is '9s'; it must be less than --duration, which is 5s", "bench", "--duration", "5s", "--kill-leader-at", "9s")]
     [InlineData("--batch is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--batch", "1")]
     [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
     [InlineData("--payload sets the size of no-op commands; it cannot be combined with --check", "bench", "--check", "--payload", "8")]
@@ -59,7 +59,7 @@ public sealed class CommandLineTests
     [InlineData("--kill is 'all'; allowed: leader, random, none", "demo", "--kill", "all")]
     [InlineData("--replicas is '3'; a cluster that survives a killed replica has 4 or more (or --kill none)", "demo", "--replicas", "3")]
     [InlineData("--read is 'fast'; allowed: linearizable, stale", "kv", "get", "a", "--read", "fast")]
-    [InlineData("--wait can only be used with --proof", "kv", "get", "a", "--wait", "5")]
+    [InlineData("--wait can only be used with --proof", "kv", "get", "a", "--wait", "5s")]
     [InlineData("no setting has 'durabilty' in its name; hotstuff settings lists all of them", "settings", "durabilty")]
     [InlineData("kv needs an operation; allowed: get, put, delete, cas, incr, scan, watch", "kv")]
     [InlineData("--misbehave is 'lazy'; allowed: silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock, improvise, slow-leader, late-to-next, late-to-one", "node", "--misbehave", "lazy")]
@@ -153,7 +153,7 @@ public sealed class CommandLineTests
     [InlineData("hotstuff kv get a", "kv get a")]
     [InlineData("$ hotstuff demo --replicas 7   # seven", "demo --replicas 7")]
     [InlineData("HOTSTUFF__DURABILITY=os hotstuff node --data d", "node --data d")]
-    [InlineData("dotnet run -c Release --project src/HotStuff.Host -- bench --duration 5", "bench --duration 5")]
+    [InlineData("dotnet run -c Release --project src/HotStuff.Host -- bench --duration 5s", "bench --duration 5s")]
     [InlineData("dotnet build", null)]
     [InlineData("dotnet run --project benchmarks/HotStuff.Benchmarks -- --filter x", null)]
     [InlineData("hotstuff is a protocol", "is a protocol")]

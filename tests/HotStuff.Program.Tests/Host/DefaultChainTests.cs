@@ -143,7 +143,7 @@ public sealed class DefaultChainTests : IDisposable
     public async Task A_key_ceremony_creates_the_default_chain_with_threshold_signatures()
     {
         await RunAsync(
-            "keygen", "--distributed", "--replicas", "1", "--replica", "0", "--wait", "60",
+            "keygen", "--distributed", "--replicas", "1", "--replica", "0", "--wait", "60s",
             "--exchange", _directory.File("exchange"), "--out", _directory.File("out"));
 
         Assert.Equal(Expected with { Signatures = "bls" }, TermsIn("out/genesis.json"));

@@ -16,7 +16,7 @@ public sealed class DistributedKeygenTests : IDisposable
     [Trait("Run", "long")]
     public async Task Operators_that_run_the_command_side_by_side_get_one_genesis_file_and_keys_of_which_a_quorum_signs()
     {
-        var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => RunAsync(i, "--replicas", "4", "--chain", "payments", "--wait", "50")));
+        var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => RunAsync(i, "--replicas", "4", "--chain", "payments", "--wait", "50s")));
 
         Assert.All(results, result => result.Succeeded());
         var genesis = Genesis.Load(Out(0, "genesis.json"));
@@ -74,8 +74,8 @@ public sealed class DistributedKeygenTests : IDisposable
         // The terms need not be repeated, and a message that was lost is published again.
         Assert.Contains($"{roster}: published", (await RunAsync(1)).Succeeded(), StringComparison.Ordinal);
         Assert.Equal(published, await File.ReadAllTextAsync(roster));
-        Assert.Contains("waiting for roster of r0", (await RunAsync(1, "--wait", "0.1")).Output, StringComparison.Ordinal);
-        Assert.Equal(1, (await RunAsync(1, "--wait", "0.1")).ExitCode);
+        Assert.Contains("waiting for roster of r0", (await RunAsync(1, "--wait", "0.1s")).Output, StringComparison.Ordinal);
+        Assert.Equal(1, (await RunAsync(1, "--wait", "0.1s")).ExitCode);
         Assert.Equal("hotstuff: keygen: chain is other; allowed: hotstuff, as in this operator's own enrolment", (await RunAsync(1, "--chain", "other")).FailedWith(2));
 
         File.Delete(state);

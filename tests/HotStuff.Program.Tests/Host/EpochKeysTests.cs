@@ -28,7 +28,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
     public async Task Each_operator_gets_the_same_epoch_and_a_key_file_with_which_it_can_approve_it()
     {
         // The last replica is replaced by r4, whose operator has no key yet.
-        var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => RunAsync(i, "--wait", "50")));
+        var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => RunAsync(i, "--wait", "50s")));
 
         Assert.All(results, result => result.Succeeded());
         Assert.All(Enumerable.Range(1, 3), i => Assert.Equal(File.ReadAllBytes(Plan(0)), File.ReadAllBytes(Plan(i))));
@@ -49,6 +49,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
         Fails("--key is missing; --epoch needs the key file of a replica that stays, or --replica with", await KeygenAsync(1));
         Fails($"--replica is '2'; allowed with {Key(1)} is 1, or no --replica", await RunAsync(1, "--replica", "2"));
         Fails($"--hosts cannot be combined with --epoch: {Plan(1)} already defines the epoch", await RunAsync(1, "--hosts", "a"));
+        Fails("--typed-format cannot be combined with --epoch", await RunAsync(1, "--typed-format", "3"));
         Fails("r3 is not a validator of epoch 1; allowed: r0, r1, r2, r4", await KeygenAsync(1, "--replica", "3"));
         Fails("the share keys have not been generated yet", await ApproveAsync(1, Key(1)));
         File.Copy(Key(1), $"{Key(1)}.next");
@@ -83,7 +84,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
     }
 
     private Task<ProcessResult> ApproveAsync(int copy, params string[] keys) =>
-        Tool.RunAsync(["epoch", "approve", Plan(copy), .. keys.SelectMany(key => (string[])["--key", key])]);
+        Tool.RunAsync(["epoch", "approve", "--yes", Plan(copy), .. keys.SelectMany(key => (string[])["--key", key])]);
 
     private Task<ProcessResult> RunAsync(int position, params string[] options) =>
         KeygenAsync(position, position == 3 ? ["--replica", "4", .. options] : ["--key", Key(position), .. options]);

@@ -213,7 +213,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         using var occupied = new TcpListener(IPAddress.Loopback, basePort + 101);
         occupied.Start();
 
-        var result = await Tool.RunAsync("bench", "--base-port", $"{basePort}", "--duration", "1");
+        var result = await Tool.RunAsync("bench", "--base-port", $"{basePort}", "--duration", "1s");
 
         Assert.Equal(
             $"hotstuff: port {basePort + 101} (consensus of r1) is in use; stop what uses it, or move all ports with --base-port", result.FailedWith(2));

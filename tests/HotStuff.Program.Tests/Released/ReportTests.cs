@@ -19,7 +19,7 @@ public sealed class ReportTests
         {
             foreach (var command in (string[])["kv put colour green", "kv get colour", "kv scan", "status", "epoch status"])
                 offered.AddRange(await ReportAsync(directory, command, command.Split(' ')[0], "--dir", cluster));
-            var bench = "bench --rate 100 --duration 1.5 --warmup 0.5";
+            var bench = "bench --rate 100 --duration 1.5s --warmup 0.5s";
             offered.AddRange(await ReportAsync(directory, bench, "bench", "--genesis", $"{cluster}/genesis.json"));
         }
         finally

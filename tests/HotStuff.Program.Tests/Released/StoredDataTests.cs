@@ -166,7 +166,7 @@ public sealed class StoredDataTests : IAsyncLifetime
             await StartAsync(directory, genesis, validator.Replica);
 
         var proven = await Tool.RunAsync(
-            2 * Bound, "kv", "get", "visits", "--raw", "--proof", _files.File("proof.json"), "--wait", "60", "--dir", directory.Root);
+            2 * Bound, "kv", "get", "visits", "--raw", "--proof", _files.File("proof.json"), "--wait", "60s", "--dir", directory.Root);
 
         Assert.Equal("28", proven.Succeeded());
     }

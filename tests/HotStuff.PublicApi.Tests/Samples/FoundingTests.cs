@@ -13,7 +13,7 @@ public sealed class FoundingTests : IDisposable
     [Theory]
     [InlineData("Settlement", "settlement at 3", "genesis.json", "keygen")]
     [InlineData("Auctions", "auction-house at 1", "", "member", "assemble", "--chain=test", "--open")]
-    [InlineData("Counter", "counter at 1", "genesis.json", "keygen", "--distributed", "--replicas=1", "--replica=0", "--wait=60")]
+    [InlineData("Counter", "counter at 1", "genesis.json", "keygen", "--distributed", "--replicas=1", "--replica=0", "--wait=60s")]
     public async Task A_new_chain_has_the_name_and_the_latest_version_of_the_program(string sample, string expected, string file, params string[] command)
     {
         (await HotStuffProcess.RunAsync("member", "create", "alpha", "--host=a", "--out", _directory.Path)).Succeeded();

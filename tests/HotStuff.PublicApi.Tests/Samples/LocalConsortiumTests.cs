@@ -33,7 +33,7 @@ public sealed class LocalConsortiumTests : IAsyncLifetime
             Assert.Contains("<html", await browser.GetStringAsync($"http://127.0.0.1:{_port + 300}/"), StringComparison.Ordinal);
         var draft = _directory.File("epoch.json");
         (await HotStuffProcess.RunAsync("epoch", "draft", "--dir", Local, "--storage-quota", "4GiB", "--out", draft)).Succeeded();
-        var review = await HotStuffProcess.RunAsync("epoch", "approve", draft, "--key", $"{Local}/north/replica-0.key");
+        var review = await HotStuffProcess.RunAsync("epoch", "approve", "--yes", draft, "--key", $"{Local}/north/replica-0.key");
         Assert.DoesNotContain("cannot be listed", review.Succeeded(), StringComparison.Ordinal);
         await PostAsync("north", _port, "limits", new { debtor = "south", cents = 100 });
         await PostAsync("south", _port + 1, "payments", new { payee = "north", cents = 25 });

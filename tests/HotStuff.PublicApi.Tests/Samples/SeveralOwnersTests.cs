@@ -90,7 +90,7 @@ public sealed class SeveralOwnersTests : IDisposable
         await RunAsync(
             "alpha", "epoch", "draft", "--genesis", "genesis.json",
             "--add-member", $"{joining}.member.json", "--remove-member", $"{leaving}.member.json");
-        await RunAsync("alpha", "epoch", "approve", "epoch-1.json", "--key", "replica-0.key");
+        await RunAsync("alpha", "epoch", "approve", "--yes", "epoch-1.json", "--key", "replica-0.key");
         // One approval invites nobody, so the last submit must invite the new replica and wait for it.
         await TryAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
 
@@ -103,7 +103,7 @@ public sealed class SeveralOwnersTests : IDisposable
         foreach (var (from, to, replica) in new[] { ("alpha", "beta", 1), ("beta", "delta", 2), ("delta", joining, 4) })
         {
             Send("epoch-1.json", from, to);
-            var approved = await RunAsync(to, "epoch", "approve", "epoch-1.json", "--key", $"replica-{replica}.key");
+            var approved = await RunAsync(to, "epoch", "approve", "--yes", "epoch-1.json", "--key", $"replica-{replica}.key");
             Assert.Contains(digest, approved, StringComparison.Ordinal);
         }
 
@@ -149,7 +149,6 @@ public sealed class SeveralOwnersTests : IDisposable
 
     private async Task<ProcessResult> TryAsync(string folder, params string[] arguments)
     {
-        // Without a terminal, approve asks no question.
         var start = new ProcessStartInfo(Tool, arguments)
         {
             UseShellExecute = false,

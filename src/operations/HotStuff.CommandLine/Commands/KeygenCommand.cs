@@ -177,12 +177,10 @@ internal sealed class KeygenCommand : HostCommand
 
     private DistributedEpochKeys EpochKeys(ParseResult arguments, string file, int? replica, string exchange, string directory)
     {
-        // Released scripts may pass --typed-format, which has no effect here.
-        var limits = _terms.Limits.All.Except([_terms.Limits.TypedFormat]);
         Option[] terms =
         [
             _chain, _replicas, _terms.Protocol, _terms.Leaders, _terms.Owners, _terms.Program, _terms.Version, _hosts, _basePort, _open,
-            .. limits,
+            .. _terms.Limits.All,
         ];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");

@@ -34,8 +34,7 @@ internal sealed partial class KvCommand : HostCommand
     private readonly Option<string> _read = NewOption.Choice("--read", "The read consistency", "linearizable", "linearizable", "stale");
 
     public KvCommand()
-        : base("kv", "Reads and writes the key-value store of a running cluster. "
-            + "@FILE reads a value or other arguments from a file, @@TEXT is the literal @TEXT, and -- ends the options.")
+        : base("kv", "Reads and writes the key-value store of a running cluster. Keys and values are literal, and -- ends the options.")
     {
         _replicas.AddTo(this);
         Add([.. _credentials.All, _json, _receipt, _since, _hex]);
@@ -43,8 +42,8 @@ internal sealed partial class KvCommand : HostCommand
             option.Recursive = true;
 
         var key = new Argument<string>("KEY") { Description = "The key, as UTF-8" };
-        var value = new ValueArgument("VALUE") { Description = "The value: UTF-8 text, @FILE for a file's bytes, or - for standard input" };
-        var expected = new ValueArgument("EXPECTED") { Description = "The expected current value, in the same forms as VALUE" };
+        var value = new Operand("VALUE", "--value-file", "The value");
+        var expected = new Operand("EXPECTED", "--expected-file", "The expected current value");
         var delta = new Argument<long>("DELTA") { Description = "The amount to add", DefaultValueFactory = _ => 1, CustomParser = Delta };
         var prefix = new Argument<string>("PREFIX") { Description = "The key prefix", DefaultValueFactory = _ => "" };
         var limit = NewOption.Integer(
@@ -54,10 +53,15 @@ internal sealed partial class KvCommand : HostCommand
 
         Add(new Operation(this, "get", "Prints a key's value.", [key], [_read, _raw, _proof, _wait],
             a => KeyValueCommand.Get(Key(a, key))));
-        Add(new Operation(this, "put", "Sets a key's value.", [key, value], [], a => KeyValueCommand.Put(Key(a, key), Bytes(a, value))));
+        Add(new Operation(this, "put", "Sets a key's value.", [key, value.Text], [value.File],
+            a => KeyValueCommand.Put(Key(a, key), Values(a, value)[0])));
         Add(new Operation(this, "delete", "Removes a key.", [key], [], a => KeyValueCommand.Delete(Key(a, key))));
-        Add(new Operation(this, "cas", "Compare-and-swap: sets a key's value if it currently equals EXPECTED.", [key, expected, value], [],
-            a => KeyValueCommand.CompareAndSwap(Key(a, key), Bytes(a, expected), Bytes(a, value))));
+        Add(new Operation(this, "cas", "Compare-and-swap: sets a key's value if it currently equals EXPECTED.",
+            [key, expected.Text, value.Text], [expected.File, value.File], a =>
+            {
+                var values = Values(a, expected, value);
+                return KeyValueCommand.CompareAndSwap(Key(a, key), values[0], values[1]);
+            }));
         Add(new Operation(this, "incr", "Adds DELTA to a key's value and prints the sum; a missing key counts as 0.", [key, delta], [],
             a => KeyValueCommand.Increment(Key(a, key), a.GetValue(delta))));
         Add(new Operation(this, "scan", "Prints the entries whose keys start with a prefix, in order.", [prefix], [from, limit, _read],
@@ -70,14 +74,13 @@ internal sealed partial class KvCommand : HostCommand
     [
         "hotstuff kv put greeting hello",
         "hotstuff kv get greeting --read stale",
-        "hotstuff kv put settings @settings.json",
+        "hotstuff kv put settings --value-file settings.json",
         "hotstuff kv incr visits 1",
         "hotstuff kv scan gre --from greeting --limit 10",
         "hotstuff kv watch orders/ --count 10",
         "hotstuff kv put colour green --receipt receipt.json",
-        "hotstuff kv get colour --proof proof.json --wait 60",
+        "hotstuff kv get colour --proof proof.json --wait 60s",
         "hotstuff kv put orders/1 tea --client-key alice.key --grant alice.grant",
-        "hotstuff kv put owner @@alice",
         "hotstuff kv put --dir ./local minus -- --1",
     ];
 
@@ -96,18 +99,32 @@ internal sealed partial class KvCommand : HostCommand
             : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed: {min} to {KeyValueCommand.MaxKeyBytes}");
     }
 
-    private byte[] Bytes(ParseResult arguments, ValueArgument argument)
+    /// <summary>Reads each operand from its file. The arguments, in their order, supply the others.</summary>
+    private byte[][] Values(ParseResult arguments, params Operand[] operands)
+    {
+        var texts = new Queue<string>(operands.Select(operand => arguments.GetValue(operand.Text)).OfType<string>());
+        if (texts.Count + operands.Count(operand => arguments.IsGiven(operand.File)) != operands.Length)
+        {
+            var needed = operands.Select(operand => $"either {operand.Text.Name} or {operand.File.Name}");
+            throw ProblemException.Usage($"{arguments.CommandResult.Command.Name} needs {string.Join(", and ", needed)}");
+        }
+
+        return Array.ConvertAll(operands, operand => arguments.GetValue(operand.File) is { } path
+            ? FileBytes(arguments, operand.File.Name, path)
+            : Bytes(arguments, operand.Text.Name, texts.Dequeue()));
+    }
+
+    private byte[] FileBytes(ParseResult arguments, string option, string path)
     {
         var isHex = arguments.GetValue(_hex);
-        if (argument.ReadFile(arguments, IStateStore.MaxValueBytes * (isHex ? 2 : 1)) is not { } file)
-            return Bytes(arguments, argument.Name, arguments.GetRequiredValue(argument));
+        var file = ValueFile.Read(option, path, IStateStore.MaxValueBytes * (isHex ? 2 : 1));
         try
         {
             return isHex ? Convert.FromHexString(TextEncoding.Read(file).Trim()) : file;
         }
         catch (FormatException)
         {
-            throw ProblemException.Usage($"the input for {argument.Name} is not hexadecimal; without --hex, it is stored as it is");
+            throw ProblemException.Usage($"the content of {option} is not hexadecimal; without --hex, it is stored as it is");
         }
     }
 
@@ -132,6 +149,14 @@ internal sealed partial class KvCommand : HostCommand
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var delta))
             result.AddError($"DELTA is '{text}'; allowed: a whole number of 64 bits");
         return delta;
+    }
+
+    /// <summary>A value that is given either as an argument or in a file.</summary>
+    private sealed class Operand(string name, string option, string description)
+    {
+        public Argument<string?> Text { get; } = new(name) { Description = $"{description}, as UTF-8", Arity = ArgumentArity.ZeroOrOne };
+
+        public Option<string?> File { get; } = NewOption.FileOrPipe(option, $"Reads {name} from a file or a pipe; - for standard input");
     }
 
     private sealed class Operation : HostCommand
@@ -321,7 +346,7 @@ internal static class Checkpoints
         }
         catch (HotStuffClientException none) when (none.Reason == ClientFailure.NoCheckpoint)
         {
-            throw new ProblemException($"{none.Message}; --wait SECONDS waits for the first one", none);
+            throw new ProblemException($"{none.Message}; --wait 1m waits for the first one", none);
         }
     }
 

@@ -139,7 +139,7 @@ internal sealed class PbmCommand : HostCommand
         await using var session = new OperatorSession(endpoint, Console.Out, arguments.GetValue(_json))
         {
             Expected = expected,
-            Asks = Confirmation.IsPossible && !arguments.GetValue(_yes),
+            Asks = !arguments.GetValue(_yes),
         };
         try
         {

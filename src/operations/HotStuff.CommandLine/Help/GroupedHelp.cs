@@ -64,7 +64,7 @@ internal sealed class GroupedHelp(IEnumerable<CommandEntry> entries) : Synchrono
     {
         null or false or "" or string[] { Length: 0 } => symbol.Description ?? "",
         string[] words => WithDefault(symbol, string.Join(',', words)),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{symbol.Description} [default: {value}]"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{symbol.Description} [default: {value}{(symbol as IQuantityOption)?.Unit}]"),
     };
 
     private static string HeadingOf(CommandGroup group) => group switch

@@ -16,7 +16,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
     /// <summary>The replica and chain that must answer at the endpoint; null accepts any node.</summary>
     public (ReplicaId Replica, ChainId Chain)? Expected { get; init; }
 
-    /// <summary>Whether a person is asked before the node signs an epoch.</summary>
+    /// <summary>Whether the node may sign an epoch only with a digest, or after a person has confirmed it.</summary>
     public bool Asks { get; init; }
 
     /// <summary>Prints a result as text, or its data as JSON.</summary>
@@ -43,8 +43,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     /// <summary>Whether a command would sign an epoch that the person at the terminal has not reviewed.</summary>
     /// <exception cref="CommandProblemException">The command has invalid arguments.</exception>
-    public bool NeedsConfirmation(IReadOnlyList<string> words) =>
-        Asks && words is ["epoch", "approve", ..] && !OperatorPalettes.Catalog.Find(words).Arguments.Has(EpochPalette.Reviewed);
+    public bool NeedsConfirmation(IReadOnlyList<string> words) => Confirmation.IsPossible && IsUnconfirmed(words);
 
     /// <summary>Shows the node's review of the epoch and asks. Returns the command with the digest of what was shown.</summary>
     /// <exception cref="CommandProblemException">The review failed, or the answer was not yes.</exception>
@@ -77,6 +76,8 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
         }
 
         CheckSyntax(words);
+        if (IsUnconfirmed(words))
+            throw new CommandProblemException(Confirmation.Missing);
         var isStream = false;
         try
         {
@@ -104,6 +105,9 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
             await client.DisposeAsync();
         _client = null;
     }
+
+    private bool IsUnconfirmed(IReadOnlyList<string> words) =>
+        Asks && words is ["epoch", "approve", ..] && !OperatorPalettes.Catalog.Find(words).Arguments.Has(EpochPalette.Reviewed);
 
     /// <summary>
     /// Rejects unknown options before connecting: one may have been meant to select another node. Only the node can check the commands of

@@ -60,14 +60,15 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     // The backup may be older than the trusted epochs, because the archive connects it to them.
     private static Genesis WithoutEpochs(Genesis genesis) => genesis.Trusting([]);
 
-    private static string? DoubtOfMemory(Genesis genesis, EpochChain archived, Block last)
+    private static void ConfirmWithMemory(Genesis genesis, EpochChain archived, Block last)
     {
         if (EpochMemory.Of(genesis) is not { } memory)
-            return null;
+            return;
         var why = archived.Merge(memory.Recall().Since(Epoch.Genesis), out var conflict) is not { } merged ? conflict
             : merged == archived ? null
             : merged.History.WhyNotHead(last.Epoch, last.Height, last.Id);
-        return why is null ? null : $"warning: this history may be abandoned, because {memory.FilePath} does not confirm it: {why}";
+        if (why is not null)
+            throw new StoreException(memory.NotConfirmed("this history", why));
     }
 
     /// <summary>Most blocks are read from only one archive, so the epochs of all are compared first.</summary>
@@ -101,14 +102,13 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
             throw new StoreException($"block {last.Height.Next.Number} is missing or not proven, but the audit must reach {MinHeight}");
         if (last == start)
             throw new StoreException($"the archive proves no block after height {start.Height.Number}");
+        ConfirmWithMemory(genesis, epochs.Chain, last);
 
         var report = new StringBuilder();
         var invariant = CultureInfo.InvariantCulture;
         report.AppendLine(invariant, $"blocks {start.Height.Next.Number} to {last.Height.Number} are committed: {tally.Commands} commands");
         report.AppendLine(invariant, $"epochs: {start.Epoch.Number} to {last.Epoch.Number}");
         tally.Salvages(epochs.Chain).ForEach(line => report.AppendLine(line));
-        if (DoubtOfMemory(genesis, epochs.Chain, last) is { } doubt)
-            report.AppendLine(doubt);
         if (last.Time is { } time)
             report.AppendLine(invariant, $"time of the last block: {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         if (unproven > 0)

@@ -35,16 +35,16 @@ internal sealed class BenchCommand : HostCommand
         "--typed", "Measures a typed service instead of the key-value store: the counter sample, with one counter per command in flight");
     private readonly Option<int?> _blockBytes = NewOption.OptionalBytes(
         "--block-bytes", "The maximum size of a block; by default that of a new chain", MinBlockBytes, MaxBlockBytes);
-    private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure, in seconds", 15, 0.1, 86_400);
+    private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure", 15, 0.1, 86_400);
     private readonly Option<double> _warmup = NewOption.Seconds(
-        "--warmup", "How long to apply load before measuring, in seconds", 3, 0, 3600);
+        "--warmup", "How long to apply load before measuring", 3, 0, 3600);
     private readonly Option<double?> _killLeaderAt = NewOption.OptionalSeconds(
-        "--kill-leader-at", "Kills the leader with SIGKILL this many seconds after the warm-up", 0, 86_400);
+        "--kill-leader-at", "Kills the leader with SIGKILL this long after the warm-up", 0, 86_400);
 
     private readonly Option<int> _crashed = NewOption.Integer(
         "--crashed", "The number of replicas, counted from the last, that are never started", 0, 0, 100);
     private readonly Option<int> _delay =
-        NewOption.Milliseconds("--delay", "The delay added to every message between replicas, in milliseconds", 0, 0, 10_000);
+        NewOption.Milliseconds("--delay", "The delay added to every message between replicas", 0, 0, 10_000);
     private readonly Option<string?> _places = NewOption.OptionalText(
         "--places",
         "Simulates sites from a file with one line per site: its name and its delays to all sites in ms. Replicas are placed round-robin",
@@ -91,19 +91,19 @@ internal sealed class BenchCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff bench --duration 15 --outstanding 4000 --json bench.json",
+        "hotstuff bench --duration 15s --outstanding 4000 --json bench.json",
         "hotstuff bench --rate 20000 --arrivals poisson --csv seconds.csv --histogram latency.hgrm",
         "hotstuff bench --rate 2000000 --client-processes 2 --max-outstanding 50000",
-        "hotstuff bench --typed --warmup 12",
+        "hotstuff bench --typed --warmup 12s",
         "hotstuff bench --replicas 7 --payload 128 --durability os",
         "hotstuff bench --replicas 7 --crashed 2 --leaders reputation --rate 1000",
-        "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5",
-        "hotstuff bench --payload 512 --delay 40 --wide --outstanding 32000",
-        "hotstuff bench --duration 20 --kill-leader-at 10",
-        "hotstuff bench --duration 20 --kill-leader-at 10 --outstanding 500 --check",
+        "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5ms",
+        "hotstuff bench --payload 512 --delay 40ms --wide --outstanding 32000",
+        "hotstuff bench --duration 20s --kill-leader-at 10s",
+        "hotstuff bench --duration 20s --kill-leader-at 10s --outstanding 500 --check",
         "hotstuff bench --hostile-client flood --payload 128",
         "hotstuff bench --owners --hostile-client small-flood --misbehave flood",
-        "hotstuff bench --genesis ./local/genesis.json --duration 30",
+        "hotstuff bench --genesis ./local/genesis.json --duration 30s",
         "hotstuff bench --genesis keys/genesis.json --client-key alice.key --grant alice.grant",
     ];
 
@@ -203,7 +203,7 @@ internal sealed class BenchCommand : HostCommand
                 $"--outstanding is '{load.Outstanding}'; it must be at least --clients, which is {load.Clients}");
         if (arguments.GetValue(_killLeaderAt) is { } at && at >= arguments.GetValue(_duration))
             throw ProblemException.Usage(
-                $"--kill-leader-at is '{at}'; it must be less than --duration, which is {arguments.GetValue(_duration)}");
+                $"--kill-leader-at is '{at}s'; it must be less than --duration, which is {arguments.GetValue(_duration)}s");
         if (arguments.GetValue(_clientProcesses) is var processes && processes > load.Clients)
             throw ProblemException.Usage(
                 $"--client-processes is '{processes}'; it must be at most --clients, which is {load.Clients}");

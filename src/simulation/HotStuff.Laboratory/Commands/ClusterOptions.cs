@@ -33,7 +33,7 @@ internal sealed class ClusterOptions(ProtocolLimits? limits = null, bool restart
         "memory").In(OptionGroup.Advanced);
 
     public Option<int?> Timeout { get; } =
-        NewOption.OptionalMilliseconds("--timeout", "The base view timeout, in milliseconds", 1, 600_000).In(OptionGroup.Advanced);
+        NewOption.OptionalMilliseconds("--timeout", "The base view timeout", 1, 600_000).In(OptionGroup.Advanced);
 
     public Option<int?> Bandwidth { get; } =
         NewOption.OptionalBytes(

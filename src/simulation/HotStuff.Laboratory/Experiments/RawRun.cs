@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using HotStuff.Cluster;
 
 namespace HotStuff.Laboratory;
 
@@ -64,12 +65,13 @@ internal sealed record RawRun
         File.Move(unfinished, path, overwrite: true);
     }
 
-    /// <summary>The numeric value of an option or axis, or null.</summary>
+    /// <summary>The numeric value of an option or axis, or null. A duration is in milliseconds.</summary>
     public double? Number(string name)
     {
         var option = Arguments.SkipWhile(word => word != $"--{name}").Skip(1).FirstOrDefault();
-        return double.TryParse(option ?? Labels.GetValueOrDefault(name), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-            ? number
+        var text = option ?? Labels.GetValueOrDefault(name) ?? "";
+        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number
+            : Units.TryParseDuration(text, out var duration, out _) ? duration.TotalMilliseconds
             : null;
     }
 

@@ -209,16 +209,16 @@ public sealed class OneHistoryTests : IDisposable
     }
 
     [Fact]
-    public void An_audit_warns_of_an_archive_that_the_remembered_epochs_have_abandoned()
+    public void An_audit_fails_for_an_archive_that_the_remembered_epochs_have_abandoned()
     {
         var (blocks, epochs) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
         var (lost, kept) = (Archive("lost", blocks, epochs), Archive("kept", Chain.Kept, Chain.Restored));
-        Assert.DoesNotContain("abandoned", Audit(Chain.First, lost), StringComparison.Ordinal);
+        Assert.Contains("are committed", Audit(Chain.First, lost), StringComparison.Ordinal);
 
         Assert.Null(new Client.EpochMemory(Chain.Genesis, _files.Path).Remember(Chain.Restored));
 
-        Assert.Contains("this history may be abandoned", Audit(Chain.First, lost), StringComparison.Ordinal);
-        Assert.DoesNotContain("abandoned", Audit(Chain.First, kept), StringComparison.Ordinal);
+        Assert.StartsWith("this history is not confirmed", Assert.Throws<StoreException>(() => Audit(Chain.First, lost)).Message, StringComparison.Ordinal);
+        Assert.Contains("are committed", Audit(Chain.First, kept), StringComparison.Ordinal);
     }
 
     [Fact]

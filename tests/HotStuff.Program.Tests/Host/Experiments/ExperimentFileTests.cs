@@ -12,7 +12,7 @@ public sealed class ExperimentFileTests
             ["leaders=round-robin,load=low", "leaders=round-robin,load=rate=100 payload=8", "leaders=reputation,load=low", "leaders=reputation,load=rate=100 payload=8"],
             combinations.Select(combination => combination.Name));
         Assert.Equal(
-            "--replicas 4 --durability memory --duration 1 --in-process --leaders reputation --rate 100 --payload 8",
+            "--replicas 4 --durability memory --duration 1s --in-process --leaders reputation --rate 100 --payload 8",
             string.Join(' ', combinations[3].Arguments));
     }
 

@@ -9,7 +9,7 @@ internal static class TestExperiments
           // Comments are allowed.
           "name": "small",
           "description": "Two rates, two ways to choose leaders",
-          "options": { "replicas": 4, "durability": "memory", "duration": 1, "in-process": true, "check": false },
+          "options": { "replicas": 4, "durability": "memory", "duration": "1s", "in-process": true, "check": false },
           "axes": {
             "leaders": ["round-robin", "reputation"],
             "load": [ { "label": "low", "rate": 10 }, { "rate": 100, "payload": 8 } ],
@@ -38,7 +38,7 @@ internal static class TestExperiments
             "case": [
               { "label": "light", "outstanding": 64, "clients": 2 },
               { "label": "crash", "baseline": "light", "crashed": 1, "clients": 1 },
-              { "label": "delay", "baseline": "light", "delay": 5 }
+              { "label": "delay", "baseline": "light", "delay": "5ms" }
             ],
             "replicas": [4, 7]
           }

@@ -102,7 +102,7 @@ public sealed class ImitatedHsmTests : IDisposable
         await FailsAsync($"{Draft} --add 1", 2, "the keys of one replica, but 2 get new keys");
         Assert.Contains("warning: the key 'share' is or was extractable", (await _hsm.RunAsync(Draft)).Error, StringComparison.Ordinal);
         await RunAsync(
-            "epoch approve epoch-1.json --key replica-0.key --key replica-0.key.next", "epoch submit epoch-1.json", "kv put colour blue");
+            "epoch approve --yes epoch-1.json --key replica-0.key --key replica-0.key.next", "epoch submit epoch-1.json", "kv put colour blue");
 
         Assert.Contains("a key that r0 already uses", (await _hsm.RunAsync(Draft)).Error, StringComparison.Ordinal);
     }
@@ -124,7 +124,7 @@ public sealed class ImitatedHsmTests : IDisposable
         _ = node.StandardOutput.ReadToEndAsync();
         await RunAsync(
             "epoch draft --rotate 0 --hsm device",
-            "epoch approve epoch-1.json --key replica-0.key --key replica-0.key.next",
+            "epoch approve --yes epoch-1.json --key replica-0.key --key replica-0.key.next",
             "epoch submit epoch-1.json");
 
         await FailsAsync($"{Draft} authority,spare --out a/epoch.json", 2, "an authority's key");

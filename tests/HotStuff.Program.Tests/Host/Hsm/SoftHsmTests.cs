@@ -53,7 +53,7 @@ public sealed class SoftHsmTests : IDisposable
         await RunAsync(
             "kv put colour blue --genesis genesis.json",
             "epoch draft --genesis genesis.json --rotate 0 --hsm replica",
-            "epoch approve epoch-1.json --key replica-0.key --key replica-0.key.next",
+            "epoch approve --yes epoch-1.json --key replica-0.key --key replica-0.key.next",
             "epoch submit epoch-1.json --genesis genesis.json",
             "kv put colour green --genesis genesis.json");
         AssertInToken("replica-0.key");
@@ -95,7 +95,7 @@ public sealed class SoftHsmTests : IDisposable
         TestProcess Node(int i) => _hsm.Start($"node --data data-{i} {(i == 0 ? "--signer unix:signer.sock" : $"--key replica-{i}.key")}");
 
         Task RotateAsync(int epoch, string token) => RunAsync(
-            $"epoch draft --rotate 0 --hsm {token}", $"epoch approve epoch-{epoch}.json {Others}", $"epoch submit epoch-{epoch}.json");
+            $"epoch draft --rotate 0 --hsm {token}", $"epoch approve --yes epoch-{epoch}.json {Others}", $"epoch submit epoch-{epoch}.json");
     }
 
     [PlatformFact(Needs.SoftHsm)]

@@ -23,7 +23,7 @@ public sealed class AttackTests : IDisposable
     public async Task All_honest_commands_are_answered_during_an_attack_and_only_they_are_counted(string option, string kind)
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", option, kind, "--rate", "100", "--duration", "8", "--warmup", "2", "--durability", "memory",
+            RunningCluster.Bound, "bench", option, kind, "--rate", "100", "--duration", "8s", "--warmup", "2s", "--durability", "memory",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
@@ -41,7 +41,7 @@ public sealed class AttackTests : IDisposable
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound, "bench", "--owners", "--hostile-client", "flood", "--occasional-client", "--rate", "100",
-            "--duration", "6", "--warmup", "0", "--durability", "memory", "--client-processes", "1",
+            "--duration", "6s", "--warmup", "0", "--durability", "memory", "--client-processes", "1",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();

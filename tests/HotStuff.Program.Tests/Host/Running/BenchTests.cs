@@ -14,7 +14,7 @@ public sealed class BenchTests : IDisposable
     public async Task A_closed_loop_accounts_for_every_command()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--duration", "2", "--warmup", "0", "--outstanding", "200", "--payload", "100", "--durability",
+            RunningCluster.Bound, "bench", "--duration", "2s", "--warmup", "0", "--outstanding", "200", "--payload", "100", "--durability",
             "memory",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
@@ -54,7 +54,7 @@ public sealed class BenchTests : IDisposable
     public async Task A_typed_bench_runs_the_counter_on_every_replica_and_accounts_for_every_command()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--typed", "--replicas", "2", "--duration", "1", "--warmup", "0", "--outstanding", "20",
+            RunningCluster.Bound, "bench", "--typed", "--replicas", "2", "--duration", "1s", "--warmup", "0", "--outstanding", "20",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("typed counter", result.Succeeded(), StringComparison.Ordinal);
@@ -69,7 +69,7 @@ public sealed class BenchTests : IDisposable
     {
         using var other = TestProcess.Start(new("/bin/sh", ["-c", "while :; do :; done & while :; do :; done"]));
         using var bench = HotStuffProcess.Start(
-            "bench", "--replicas", "2", "--duration", "60", "--durability", "memory", "--base-port", $"{FreePorts.BasePort()}");
+            "bench", "--replicas", "2", "--duration", "60s", "--durability", "memory", "--base-port", $"{FreePorts.BasePort()}");
 
         await Processes.LineWithAsync(bench.StandardOutput, "other programs keep");
         var files = (await Processes.LineWithAsync(bench.StandardOutput, "replicas run after")).Split("files in ")[1];
@@ -87,7 +87,7 @@ public sealed class BenchTests : IDisposable
     public async Task An_open_loop_from_two_client_processes_sends_what_is_due_and_accounts_for_it()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--rate", "300", "--clients", "3", "--client-processes", "2", "--duration", "2", "--warmup", "1", "--durability", "os",
+            RunningCluster.Bound, "bench", "--rate", "300", "--clients", "3", "--client-processes", "2", "--duration", "2s", "--warmup", "1s", "--durability", "os",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"), "--csv", _directory.File("bench.csv"), "--histogram", _directory.File("bench.hgrm"));
 
         result.Succeeded();
@@ -117,7 +117,7 @@ public sealed class BenchTests : IDisposable
             "--until", "2100-01-01", "--genesis", genesis, "--out", grant)).Succeeded();
         using var node = HotStuffProcess.Start("node", "--genesis", genesis, "--key", _directory.File("replica-0.key"), "--data", data);
         await Processes.LineWithAsync(node.StandardOutput, "ready");
-        string[] bench = ["bench", "--genesis", genesis, "--duration", "1", "--warmup", "0", "--client-processes", "1"];
+        string[] bench = ["bench", "--genesis", genesis, "--duration", "1s", "--warmup", "0", "--client-processes", "1"];
 
         (await HotStuffProcess.RunAsync([.. bench, "--client-key", _directory.File("client.key"), "--grant", grant])).Succeeded();
         var refused = (await HotStuffProcess.RunAsync(bench)).FailedWith(1);
@@ -129,8 +129,8 @@ public sealed class BenchTests : IDisposable
     public async Task Load_above_the_in_flight_limit_is_rejected_and_counted_without_failing_the_bench()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--in-process", "--rate", "200000", "--max-outstanding", "50", "--duration", "1", "--warmup", "0", "--replicas", "7",
-            "--crashed", "2", "--delay", "5", "--durability", "memory", "--base-port", $"{FreePorts.BasePort(7)}", "--json", _directory.File("bench.json"));
+            RunningCluster.Bound, "bench", "--in-process", "--rate", "200000", "--max-outstanding", "50", "--duration", "1s", "--warmup", "0", "--replicas", "7",
+            "--crashed", "2", "--delay", "5ms", "--durability", "memory", "--base-port", $"{FreePorts.BasePort(7)}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("share one process", result.Succeeded(), StringComparison.Ordinal);
         var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
@@ -145,7 +145,7 @@ public sealed class BenchTests : IDisposable
         await File.WriteAllTextAsync(_directory.File("tiny.json"), """
             {
               "name": "tiny", "description": "Two runs",
-              "options": { "replicas": 1, "in-process": true, "duration": 0.3, "warmup": 0, "durability": "memory" },
+              "options": { "replicas": 1, "in-process": true, "duration": "0.3s", "warmup": 0, "durability": "memory" },
               "axes": { "rate": [50, 500] },
               "charts": [{ "kind": "throughput-latency", "file": "curve", "title": "Latency against throughput" }]
             }
@@ -164,7 +164,7 @@ public sealed class BenchTests : IDisposable
     public async Task A_bench_checks_linearizability_on_request()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--check", "--duration", "2", "--warmup", "0", "--outstanding", "64", "--kill-leader-at", "1", "--timeout", "200",
+            RunningCluster.Bound, "bench", "--check", "--duration", "2s", "--warmup", "0", "--outstanding", "64", "--kill-leader-at", "1s", "--timeout", "200ms",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("commands on 16 keys checked", result.Succeeded(), StringComparison.Ordinal);
@@ -177,7 +177,7 @@ public sealed class BenchTests : IDisposable
     public async Task A_bench_whose_leader_is_killed_still_accounts_for_every_command()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--duration", "4", "--warmup", "1", "--outstanding", "100", "--kill-leader-at", "1",
+            RunningCluster.Bound, "bench", "--duration", "4s", "--warmup", "1s", "--outstanding", "100", "--kill-leader-at", "1s",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("killed in view", result.Succeeded(), StringComparison.Ordinal);

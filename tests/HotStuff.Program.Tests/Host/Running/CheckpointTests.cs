@@ -16,10 +16,10 @@ public sealed class CheckpointTests
             var none = await cluster.RunAsync("kv", "get", "colour", "--proof", proof);
             Assert.EndsWith("; --wait SECONDS waits for the first one", none.FailedWith(1), StringComparison.Ordinal);
 
-            Assert.Equal("green\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof, "--wait", "60")).Succeeded());
+            Assert.Equal("green\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof, "--wait", "60s")).Succeeded());
             (await cluster.RunAsync("kv", "put", "colour", "red")).Succeeded();
             Assert.Equal("green\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof)).Succeeded());
-            Assert.Equal("red\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof, "--wait", "60")).Succeeded());
+            Assert.Equal("red\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof, "--wait", "60s")).Succeeded());
         }
         finally
         {

@@ -27,8 +27,12 @@ public sealed class EpochCommandTests
             var (first, second) = (cluster.File("first.json"), cluster.File("second.json"));
             (await cluster.RunAsync("epoch", "draft", "--command-bytes", "131072", "--out", first)).Succeeded();
             // Scripts for 0.4.0 name its typed format.
-            (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--typed-format", "3", "--out", second)).Succeeded();
-            (await Tool.RunAsync("epoch", "approve", first, "--key", cluster.File("replica-0.key"))).Succeeded();
+            Assert.EndsWith(
+                "cannot go back to 3",
+                (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--typed-format", "3", "--out", second)).FailedWith(2),
+                StringComparison.Ordinal);
+            (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", second)).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", "--yes", first, "--key", cluster.File("replica-0.key"))).Succeeded();
             Assert.Equal("epoch 1 has begun with r0\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
 
             Assert.Equal("epoch 1 has begun already\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
@@ -64,9 +68,9 @@ public sealed class EpochCommandTests
             const string Stands = "the chain is halted: 3 replicas must run in the epoch; missing: r2, r3";
             Assert.StartsWith(
                 $"hotstuff: epoch 1 has begun, but {Stands}",
-                (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15")).FailedWith(1),
+                (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15s")).FailedWith(1),
                 StringComparison.Ordinal);
-            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1),
+            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "submit", file, "--wait", "1s")).FailedWith(1),
                 StringComparison.Ordinal);
             Assert.Contains(Stands, (await cluster.RunAsync("epoch", "status")).Succeeded(), StringComparison.Ordinal);
             var log = await File.ReadAllTextAsync(cluster.File("log/replica-2.log"));
@@ -101,7 +105,7 @@ public sealed class EpochCommandTests
             Processes.Kill(cluster.PidOf(2));
             Assert.Contains(
                 "it may still begin when a quorum runs, so keep its new keys",
-                (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1),
+                (await cluster.RunAsync("epoch", "submit", file, "--wait", "1s")).FailedWith(1),
                 StringComparison.Ordinal);
         }
         finally
@@ -196,6 +200,6 @@ public sealed class EpochCommandTests
     private static async Task ApproveAsync(ClusterUnderTest cluster, string file, params string[] keys)
     {
         foreach (var key in keys)
-            (await Tool.RunAsync("epoch", "approve", file, "--key", cluster.File(key))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", "--yes", file, "--key", cluster.File(key))).Succeeded();
     }
 }

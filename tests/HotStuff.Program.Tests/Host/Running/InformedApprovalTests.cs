@@ -26,7 +26,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
         (await _cluster.UpAsync()).Succeeded();
         var drafted = await _cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", Draft);
         Assert.Contains("commands per block: 4000 -> 1000", drafted.Succeeded(), StringComparison.Ordinal);
-        (await ApproveAsync()).Succeeded();
+        (await ApproveAsync("--yes")).Succeeded();
         (await _cluster.RunAsync("epoch", "submit", Draft)).Succeeded();
         var current = NextEpoch.Load(Draft).Configuration;
 
@@ -36,7 +36,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
         (await _cluster.RunAsync("epoch", "draft", "--batch", "4000", "--add", "1", "--out", Draft)).Succeeded();
         Assert.Contains(Change, (await _cluster.RunAsync("epoch", "review", Draft)).Succeeded(), StringComparison.Ordinal);
         Assert.Empty(NextEpoch.Load(Draft).Approvals);
-        Assert.Contains(Change, (await ApproveAsync()).Succeeded(), StringComparison.Ordinal);
+        Assert.Contains(Change, (await ApproveAsync("--yes")).Succeeded(), StringComparison.Ordinal);
 
         (await _cluster.RunAsync("epoch", "submit", Draft)).FailedWith(1);
         var pending = $"pending according to r0: epoch 2, digest {NextEpoch.Load(Draft).Digest}\n{Change}";
@@ -50,7 +50,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
         Assert.Equal(1, (int)JsonNode.Parse(await File.ReadAllTextAsync(_cluster.File("status.json")))![0]!["rules"]!);
 
         NextEpoch.Draft(NextEpoch.Draft(current).Configuration).Save(Draft);
-        Assert.EndsWith("it is for epoch 3, and epoch 2 comes next", (await ApproveAsync()).FailedWith(2), StringComparison.Ordinal);
+        Assert.EndsWith("it is for epoch 3, and epoch 2 comes next", (await ApproveAsync("--yes")).FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,11 +58,11 @@ public sealed class InformedApprovalTests : IAsyncLifetime
     {
         NextEpoch.Draft(NextEpoch.Draft(First).Configuration).Save(Draft);
 
-        var named = await ApproveAsync("--dir", _cluster.Path);
+        var named = await ApproveAsync("--yes", "--dir", _cluster.Path);
         Assert.StartsWith("hotstuff: epoch 1 could not be verified", named.FailedWith(1), StringComparison.Ordinal);
         Assert.Empty(NextEpoch.Load(Draft).Approvals);
 
-        var output = (await ApproveAsync()).Succeeded();
+        var output = (await ApproveAsync("--yes")).Succeeded();
         Assert.Contains("  r0 host: 127.0.0.1\n", output, StringComparison.Ordinal);
         Assert.Contains("warning: the changes cannot be listed", output, StringComparison.Ordinal);
         Assert.Single(NextEpoch.Load(Draft).Approvals);
@@ -79,7 +79,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
             await File.WriteAllTextAsync(Path.Combine(inbox, name), text.Replace("127.0.0.1", "localhost", StringComparison.Ordinal));
         }
 
-        var approved = await Tool.RunAsync("epoch", "approve", Path.Combine(inbox, "next.json"), "--key", Key);
+        var approved = await Tool.RunAsync("epoch", "approve", Path.Combine(inbox, "next.json"), "--key", Key, "--yes");
 
         Assert.Contains("r0 host: 127.0.0.1 -> localhost", approved.Succeeded(), StringComparison.Ordinal);
     }
@@ -95,6 +95,27 @@ public sealed class InformedApprovalTests : IAsyncLifetime
 
         reviewed.Save(Draft);
         Assert.EndsWith("approved by r0\n", (await ApproveAsync("--digest", $"{reviewed.Digest}")).Succeeded(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_script_without_a_digest_or_yes_signs_nothing_with_a_key_or_through_a_node()
+    {
+        await StartWithCommandPortAsync();
+        var draft = NextEpoch.Draft(First, protocol: "chained");
+        draft.Save(Draft);
+        using var piped = HotStuffProcess.Start("pbm", "--dir", _cluster.Path);
+        await piped.StandardInput.WriteLineAsync("epoch approve next.json");
+        piped.StandardInput.Close();
+        await piped.WaitForExitAsync().Soon();
+
+        var withKey = await HotStuffProcess.RunAsync("epoch", "approve", Draft, "--key", Key);
+        var throughNode = await HotStuffProcess.RunAsync("pbm", "--dir", _cluster.Path, "epoch", "approve", "next.json");
+
+        Assert.Equal(1, piped.ExitCode);
+        Assert.All([withKey, throughNode], result => Assert.Equal($"hotstuff: {Confirmation.Missing}", result.FailedWith(1)));
+        Assert.Empty(NextEpoch.Load(Draft).Approvals);
+        (await _cluster.RunAsync("pbm", "epoch", "approve", "next.json", "--digest", $"{draft.Digest}")).Succeeded();
+        Assert.Single(NextEpoch.Load(Draft).Approvals);
     }
 
     [TerminalFact]

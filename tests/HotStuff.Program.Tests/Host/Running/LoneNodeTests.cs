@@ -59,7 +59,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
         await Processes.LineWithAsync(node.StandardOutput, "ready");
 
         (await Tool.RunAsync("epoch", "draft", "--batch", "1000", "--out", next, "--genesis", genesis)).Succeeded();
-        using var approval = HotStuffProcess.Start("epoch", "approve", next, "--key", "/dev/stdin");
+        using var approval = HotStuffProcess.Start("epoch", "approve", "--yes", next, "--key", "/dev/stdin");
         await WriteAsync(approval, key);
         Assert.Contains("approved by r0", await approval.StandardOutput.ReadToEndAsync(), StringComparison.Ordinal);
         (await Tool.RunAsync("epoch", "submit", next, "--genesis", genesis)).Succeeded();
@@ -67,7 +67,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
 
         Assert.Equal(
             "hotstuff: /dev/stdin: the pipe is empty; a pipe can be read only once",
-            (await HotStuffProcess.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
+            (await HotStuffProcess.RunAsync("epoch", "approve", "--yes", next, "--key", "/dev/stdin")).FailedWith(2));
 
         static async Task WriteAsync(TestProcess process, string text)
         {

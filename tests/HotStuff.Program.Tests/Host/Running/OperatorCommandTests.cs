@@ -75,7 +75,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         var epoch = (await AskAsync(0, "epoch status")).Data["epoch"]!.GetValue<long>();
         await AskAsync(0, "epoch draft --leaders shuffled");
         for (var replica = 0; replica < 3; replica++)
-            await AskAsync(replica, $"epoch approve epoch-{epoch + 1}.json");
+            await AskAsync(replica, $"--yes epoch approve epoch-{epoch + 1}.json");
 
         Assert.Equal(
             $"epoch {epoch + 1} was submitted; 'epoch status' shows when it has begun\n",
@@ -107,7 +107,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     {
         await HasMembersAsync(3, 4);
         var load = Tool.RunAsync(
-            RunningCluster.Bound, "bench", "--genesis", cluster.File("genesis.json"), "--duration", "3", "--warmup", "0", "--outstanding", "50");
+            RunningCluster.Bound, "bench", "--genesis", cluster.File("genesis.json"), "--duration", "3s", "--warmup", "0", "--outstanding", "50");
 
         Assert.Contains("has left; consensus continues", await PbmAsync(3, "cluster", "leave"), StringComparison.Ordinal);
         await HasMembersAsync(0, 3);

@@ -70,14 +70,47 @@ public sealed class PrintedStepTests
         """);
 
     [PlatformFact(Needs.Linux)]
-    public Task The_advised_local_cluster_stays_the_default_beside_a_genesis_file() => RunAsync("""
+    public Task What_a_remembered_restore_has_lost_is_not_confirmed() => RunAsync("""
+        hotstuff keygen --replicas 1 --machine kv --base-port $PORT
+        hotstuff node --key replica-0.key --data lost --archive archive &
+        started
+        hotstuff kv put invoice open
+        hotstuff backup kept.backup
+        hotstuff kv put invoice paid --receipt lost.json
+        hotstuff backup lost.backup
+        kill $!; wait $!
+        hotstuff restore kept.backup --data data --lost-chain
+        hotstuff node --key replica-0.key --data data &
+        started
+        hotstuff epoch salvage
+        hotstuff epoch approve epoch-1.json --key replica-0.key --yes
+        hotstuff epoch submit epoch-1.json
+        says open hotstuff kv get invoice --receipt kept.json
+
+        hotstuff verify kept.json
+        hotstuff backup kept.backup --verify
+        for check in 'verify lost.json' 'backup lost.backup --verify' 'audit archive'; do
+          fails 'is not confirmed' hotstuff $check
+          test "$(step '^proven\|is valid\|are committed')" = false
+          env "$(step 'HOTSTUFF_[A-Z_]*=off')" hotstuff $check
+        done
+        hotstuff epoch status --genesis-out recent.json
+        fails 'original genesis file' hotstuff restore kept.backup --genesis recent.json --dry-run
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_local_cluster_beside_a_genesis_file_must_be_chosen() => RunAsync("""
         mkdir 'my trial' && cd 'my trial'
         trap 'hotstuff down' EXIT
         fails 'no cluster' hotstuff status
         eval "$(step 'hotstuff up.*') --replicas 1 --base-port $PORT"
-        echo 'not read' > genesis.json
         hotstuff kv put a 1
-        hotstuff backup monday.backup
+        echo 'not read' > genesis.json
+        fails 'both the current folder' hotstuff status
+        fails 'both the current folder' hotstuff pbm --replica 0 hotstuff status
+        fails 'both the current folder' hotstuff kv put a 2
+        says '^1$' hotstuff kv get a $(step '--dir ./local')
+        hotstuff backup monday.backup --dir local
         fails "state machine is 'kv'" hotstuff inspect monday.backup --genesis local/genesis.json --machine events --export rows
         """);
 
@@ -99,7 +132,7 @@ public sealed class PrintedStepTests
     public Task A_local_cluster_can_have_larger_commands_than_its_blocks_would_hold() => RunAsync("""
         trap 'hotstuff down' EXIT
         hotstuff up --replicas 1 --base-port $PORT --command-bytes 1MiB
-        head -c 1000000 /dev/zero | hotstuff kv put large -
+        head -c 1000000 /dev/zero | hotstuff kv put large --value-file -
         fails 'epoch draft --command-bytes' hotstuff up --command-bytes 2MiB
         eval "$(step 'hotstuff epoch draft [^,]*')"
         """);

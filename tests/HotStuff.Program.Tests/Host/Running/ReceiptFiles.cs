@@ -84,7 +84,7 @@ public sealed class ReceiptFiles : IAsyncLifetime
         var next = _cluster.File("next.json");
         await RunAsync("epoch", "draft", "--leaders", "round-robin", "--out", next);
         foreach (var replica in Enumerable.Range(0, 3))
-            (await Tool.RunAsync("epoch", "approve", next, "--key", _cluster.File($"replica-{replica}.key"))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", "--yes", next, "--key", _cluster.File($"replica-{replica}.key"))).Succeeded();
         await RunAsync("epoch", "submit", next);
     }
 

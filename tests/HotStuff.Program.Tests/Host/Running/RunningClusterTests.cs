@@ -39,16 +39,19 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
 
         Assert.Equal((0, 2), (await PutAsync(value), await PutAsync([])));
         Assert.Equal(Convert.ToHexStringLower(value), await GetAsync());
-        (await cluster.RunAsync("kv", "cas", "~", $"@{directory.File("value")}", $"@{directory.File("digits")}")).Succeeded();
+        (await cluster.RunAsync("kv", "cas", "~", "--expected-file", directory.File("value"), "--value-file", directory.File("digits"))).Succeeded();
         Assert.Equal("666666650a", await GetAsync());
-        (await cluster.RunAsync("kv", "put", "--hex", "7e", $"@{directory.File("digits")}")).Succeeded();
+        (await cluster.RunAsync("kv", "put", "--hex", "7e", "--value-file", directory.File("digits"))).Succeeded();
         Assert.Equal("fffe", await GetAsync());
+        (await cluster.RunAsync("kv", "cas", "--hex", "7e", "--expected-file", directory.File("digits"), "01")).Succeeded();
+        (await cluster.RunAsync("kv", "cas", "~", "\u0001", "-")).Succeeded();
+        Assert.Equal("2d", await GetAsync());
 
         async Task<string> GetAsync() => (await cluster.RunAsync("kv", "get", "--hex", "--raw", "7e")).Succeeded();
 
         async Task<int> PutAsync(byte[] input)
         {
-            using var put = HotStuffProcess.Start("kv", "put", "~", "-", "--dir", cluster.Path);
+            using var put = HotStuffProcess.Start("kv", "put", "~", "--value-file", "-", "--dir", cluster.Path);
             await put.StandardInput.BaseStream.WriteAsync(input);
             put.StandardInput.Close();
             await put.WaitForExitAsync().Soon();
@@ -205,7 +208,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     [Fact]
     public async Task A_running_cluster_can_be_loaded_and_checked_again_and_again()
     {
-        string[] load = ["bench", "--check", "--duration", "0.5", "--warmup", "0", "--outstanding", "50"];
+        string[] load = ["bench", "--check", "--duration", "0.5s", "--warmup", "0", "--outstanding", "50"];
         for (var i = 0; i < 2; i++)
         {
             var result = await Tool.RunAsync(RunningCluster.Bound, [.. load, "--genesis", cluster.File("genesis.json")]);

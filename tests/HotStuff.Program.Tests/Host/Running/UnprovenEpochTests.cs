@@ -18,7 +18,7 @@ public sealed class UnprovenEpochTests
         {
             var draft = cluster.File("epoch-1.json");
             (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", draft)).Succeeded();
-            (await Tool.RunAsync("epoch", "approve", draft, "--key", cluster.File("replica-0.key"))).Succeeded();
+            (await Tool.RunAsync("epoch", "approve", "--yes", draft, "--key", cluster.File("replica-0.key"))).Succeeded();
             (await cluster.RunAsync("epoch", "submit", draft)).Succeeded();
             using var proxy = new TcpListener(IPAddress.Loopback, 0);
             proxy.Start();

@@ -34,7 +34,7 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
     public async Task A_bench_runs_on_a_terminal(int columns, int rows)
     {
         var result = await TerminalProcess.RunAsync(
-            columns, rows, "bench", "--in-process", "--duration", "1", "--warmup", "0", "--outstanding", "50", "--durability", "memory",
+            columns, rows, "bench", "--in-process", "--duration", "1s", "--warmup", "0", "--outstanding", "50", "--durability", "memory",
             "--base-port", $"{FreePorts.BasePort()}");
 
         Assert.Contains("state digest", Plain(result.Succeeded()), StringComparison.Ordinal);
@@ -70,7 +70,7 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
         var file = _directory.File("one.json");
         await File.WriteAllTextAsync(file, """
             { "name": "one", "description": "One run",
-              "options": { "in-process": true, "duration": 1, "warmup": 0, "outstanding": 50, "durability": "memory" },
+              "options": { "in-process": true, "duration": "1s", "warmup": 0, "outstanding": 50, "durability": "memory" },
               "axes": { "replicas": [4] }, "repeats": 1, "charts": [] }
             """);
 

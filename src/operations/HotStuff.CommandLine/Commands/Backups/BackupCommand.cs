@@ -17,7 +17,7 @@ internal sealed class BackupCommand : FileCommand
         "--force", "Continues if fewer than a quorum of replicas respond; the backup may then lack acknowledged commands");
 
     private readonly Option<bool> _compress = NewOption.Flag("--compress", "Writes a gzip file, which all commands read directly");
-    private readonly Option<bool> _verify = NewOption.Flag("--verify", "Verifies an existing backup against the genesis file, offline");
+    private readonly Option<bool> _verify = NewOption.Flag("--verify", "Verifies an existing backup, offline");
 
     public BackupCommand()
         : base("backup", "Writes a certified backup of a running chain to a file. The file contains no private key.")
@@ -42,7 +42,16 @@ internal sealed class BackupCommand : FileCommand
         {
             path = await files.PlainBackupAsync(path, options.Genesis);
             await using var stream = File.OpenRead(path);
-            files.Report($"{path} is valid: {Verify(stream, path, options.Genesis, files.Progress)}");
+            var existing = Verify(stream, path, options.Genesis, files.Progress);
+            Confirm(existing, path, options.Genesis);
+            if (existing.HasUnconfirmedState)
+            {
+                throw new ProblemException(
+                    $"{path} is not confirmed: only retired keys certify its state, so it could be forged. "
+                    + "Take another backup once the chain has a checkpoint in its current epoch");
+            }
+
+            files.Report($"{path} is valid: {BackupText.Describe(existing)}");
             return ExitCode.Ok;
         }
 
@@ -64,7 +73,8 @@ internal sealed class BackupCommand : FileCommand
             },
         };
         await writer.WriteAsync(cancellationToken);
-        var description = Verify(download.Stream, path, options.Genesis, files.Progress);
+        var backup = Verify(download.Stream, path, options.Genesis, files.Progress);
+        var description = BackupText.Describe(backup);
         if (uncompressed is not null)
         {
             CompressedBackup.Compress(uncompressed.Stream, file, files.Progress);
@@ -74,16 +84,20 @@ internal sealed class BackupCommand : FileCommand
         file.Complete();
         await files.DeliverAsync();
         files.Report($"{path}: {description}");
+        // The file is kept, because an epoch change during the download can cause this too.
+        Confirm(backup, path, options.Genesis);
         await writer.ReportAsync(cancellationToken);
         return ExitCode.Ok;
     }
 
-    private static string Verify(Stream stream, string path, Genesis genesis, WorkProgress progress)
+    private static Backup Verify(Stream stream, string path, Genesis genesis, WorkProgress progress)
     {
         var backup = new Backup(stream, path, genesis, progress);
         foreach (var record in backup.ReadState())
             progress.Bytes("verified", record.Next, backup.Length);
-        RememberedEpochs.Warn(genesis, later => backup.WhyNotIn(EpochChain.TrustedBy(later)));
-        return BackupText.Describe(backup);
+        return backup;
     }
+
+    private static void Confirm(Backup backup, string path, Genesis genesis) =>
+        RememberedEpochs.Confirm(path, genesis, later => backup.WhyNotIn(EpochChain.TrustedBy(later)));
 }

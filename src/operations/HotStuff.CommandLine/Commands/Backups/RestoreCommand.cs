@@ -108,7 +108,7 @@ internal sealed class RestoreCommand : FileCommand
             ? throw new ProblemException(whyNot)
             : [];
 
-    /// <summary>Returns what the owners must know. Without --lost-chain, an obstacle is only a warning.</summary>
+    /// <summary>Returns what the owners must know. An obstacle fails a dry run too, but does not keep --save from its file.</summary>
     private async Task<List<string>> CheckLossAsync(
         ParseResult arguments, ClientOptions options, RestorePlan plan, CancellationToken cancellation)
     {
@@ -120,6 +120,8 @@ internal sealed class RestoreCommand : FileCommand
             throw new ProblemException(whyNot);
         }
 
-        return obstacle is null ? [.. consequences] : [$"warning: {obstacle}"];
+        return obstacle is null ? [.. consequences]
+            : arguments.GetValue(_dryRun) ? throw new ProblemException(obstacle)
+            : [$"warning: {obstacle}"];
     }
 }

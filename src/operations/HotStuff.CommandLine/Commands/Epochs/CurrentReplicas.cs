@@ -10,7 +10,7 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     /// <summary>The first response timeout, which <see cref="SlowReplicas"/> extends. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
-    private readonly Option<string> _directory = CommonOptions.Directory().In(OptionGroup.Connection);
+    private readonly Option<string?> _directory = CommonOptions.Directory().In(OptionGroup.Connection);
     private readonly Option<string?> _genesis = CommonOptions.Genesis(genesisHelp).In(OptionGroup.Connection);
     private readonly Option<string?> _epoch = EpochOption();
 
@@ -45,15 +45,16 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
         .SelectMany(option => (string[])[option.Name, arguments.GetResult(option)!.Tokens[^1].Value]);
 
     /// <summary>Null if the genesis file is named instead.</summary>
-    public ClusterDirectory? LocalCluster(ParseResult arguments) =>
-        arguments.GetValue(_genesis) is null ? new ClusterDirectory(arguments.GetRequiredValue(_directory)) : null;
+    public ClusterDirectory? LocalCluster(ParseResult arguments) => arguments.GetValue(_genesis) is null
+        ? new ClusterDirectory(arguments.GetValue(_directory) ?? CommonOptions.FindDirectory())
+        : null;
 
     public string GenesisFile(ParseResult arguments) =>
         LocalCluster(arguments)?.GenesisFile ?? Path.GetFullPath(arguments.GetValue(_genesis)!);
 
     public ClientOptions Read(ParseResult arguments, Genesis? genesis = null) => new()
     {
-        Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),
+        Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetValue(_directory)),
         EpochFile = arguments.GetValue(_epoch),
         AsksObservers = AsksObservers,
         WaitsForSlowQuorum = true,

@@ -31,7 +31,7 @@ internal sealed class EpochApproveCommand : FileCommand
     private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
 
     public EpochApproveCommand()
-        : base("approve", "Lists everything that the next epoch changes, and signs it with replica keys. At a terminal, asks first.")
+        : base("approve", "Lists everything that the next epoch changes, asks for confirmation, and signs it with replica keys.")
     {
         Add(_file);
         Add(_keys, _merge, _digest, _vouchFor, _own, _yes);
@@ -77,8 +77,10 @@ internal sealed class EpochApproveCommand : FileCommand
             throw ProblemException.Usage("--own is only for a salvage, and needs the genesis file");
         }
 
-        if (Confirmation.IsPossible && !arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
+        if (!arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
         {
+            if (!Confirmation.IsPossible)
+                throw new ProblemException(Confirmation.Missing);
             using var keyboard = new Keyboard();
             if (!await Confirmation.AskAsync(keyboard, cancellationToken))
                 throw new ProblemException("nothing was signed");

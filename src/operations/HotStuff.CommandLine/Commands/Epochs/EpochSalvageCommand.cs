@@ -94,8 +94,8 @@ internal sealed class EpochSalvageCommand : FileCommand
         if (obstacle is null && isExact && absent.Count > 0)
             Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");
 
-        PrintDraft(file, next, from, isExact, obstacle);
-        return ExitCode.Ok;
+        PrintDraft(file, next, from, isExact, canBegin: obstacle is null);
+        return obstacle is null ? ExitCode.Ok : throw new ProblemException($"this draft cannot begin: {obstacle}");
     }
 
     /// <summary>The changes of keys in the lost epochs that this member remembers.</summary>
@@ -124,7 +124,7 @@ internal sealed class EpochSalvageCommand : FileCommand
         return next;
     }
 
-    private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact, string? obstacle)
+    private static void PrintDraft(string file, NextEpoch next, QuorumCertificate from, bool isExact, bool canBegin)
     {
         Console.Out.WriteLine(
             $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block.Hash} of view {from.View.Number}"
@@ -132,7 +132,7 @@ internal sealed class EpochSalvageCommand : FileCommand
         Console.Out.WriteLine(
             (isExact ? "All later blocks" : "Later blocks that too few replicas still have")
             + " are lost, even if clients received results for them."
-            + (obstacle is null ? " Have the epoch approved and submit it." : $"\nwarning: this draft cannot begin: {obstacle}"));
+            + (canBegin ? " Have the epoch approved and submit it." : ""));
     }
 
     private static string Describe(NodeStatus replica, View view)

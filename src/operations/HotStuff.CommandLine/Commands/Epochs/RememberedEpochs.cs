@@ -4,19 +4,17 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// The <see cref="EpochMemory"/> in commands that read old files. The genesis file alone decides whether those are valid, so that the
-/// verdict on a file does not change with time.
-/// </summary>
+/// <summary>The <see cref="EpochMemory"/> in commands that read old files.</summary>
 internal static class RememberedEpochs
 {
-    /// <summary>Warns if a check that has passed fails with the remembered epochs.</summary>
-    public static void Warn(Genesis genesis, Func<Genesis, string?> problemWith)
+    /// <summary>Repeats a check that has passed, with the remembered epochs.</summary>
+    /// <exception cref="ProblemException">The check fails.</exception>
+    public static void Confirm(string file, Genesis genesis, Func<Genesis, string?> problemWith)
     {
         if (EpochMemory.Of(genesis) is { } memory && memory.Recall() is var known && known.Latest.Epoch.Number > genesis.Handovers.Length
             && problemWith(genesis.Trusting(known.Since(Epoch.Genesis))) is { } problem)
         {
-            Console.Error.WriteLine($"hotstuff: warning: the later epochs in {memory.FilePath} do not confirm this: {problem}");
+            throw new ProblemException(memory.NotConfirmed(file, problem));
         }
     }
 

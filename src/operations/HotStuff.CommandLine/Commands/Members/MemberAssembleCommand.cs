@@ -56,7 +56,7 @@ internal sealed class MemberAssembleCommand : HostCommand
 
         Console.Out.WriteLine($"{file}: public; chain {offer.Terms.Chain} of {string.Join(", ", offer.Founders.Select(one => one.Name))}");
         Console.Out.WriteLine(KeygenCommand.Resilience(Committee.Of(terms.Protocol, members.Length)));
-        var ceremony = offer.NeedsCeremony ? " --exchange DIR --wait 600" : "";
+        var ceremony = offer.NeedsCeremony ? " --exchange DIR --wait 600s" : "";
         Console.Out.WriteLine($"next, for each member:\n  hotstuff member check {Shell.Word(Path.GetFileName(file))}{ceremony}");
         return ExitCode.Ok;
     }

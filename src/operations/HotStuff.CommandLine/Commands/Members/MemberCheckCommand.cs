@@ -29,7 +29,7 @@ internal sealed class MemberCheckCommand : HostCommand
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff member check genesis.json",
-        "hotstuff member check genesis.json --exchange /mnt/shared/ceremony --wait 600",
+        "hotstuff member check genesis.json --exchange /mnt/shared/ceremony --wait 600s",
         "hotstuff member check epoch-1.json",
     ];
 

@@ -5,11 +5,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff verify</c>: verifies a receipt or a proof of a value, using only the genesis file.</summary>
+/// <summary><c>hotstuff verify</c>: verifies a receipt or a proof of a value offline.</summary>
 internal sealed class VerifyCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A receipt, or a file written by kv --proof" };
-    private readonly Option<string> _directory = CommonOptions.Directory();
+    private readonly Option<string?> _directory = CommonOptions.Directory();
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
     private readonly Option<string?> _machine = NewOption.OptionalChoice(
         "--state-machine",
@@ -20,7 +20,7 @@ internal sealed class VerifyCommand : HostCommand
         ReceiptWords.Other);
 
     public VerifyCommand()
-        : base("verify", "Verifies a receipt or a proof of a value offline, using only the genesis file, and prints what it certifies.")
+        : base("verify", "Verifies a receipt or a proof offline, by the genesis file and remembered epochs, and prints what it certifies.")
     {
         Arguments.Add(_file);
         Add(_directory, _genesis, _machine);
@@ -34,18 +34,19 @@ internal sealed class VerifyCommand : HostCommand
         // Read only once, because the file may be a pipe.
         var content = ConfigurationFile.Read(file, ProofFile.MaxBytes);
         var isValue = ProofFile.WhatIn(file, content) == StateProofFile.Proves;
-        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
+        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetValue(_directory));
         if (isValue)
         {
             var proof = new StateProof(StateProofFile.Decode(file, content));
-            Print(genesis, proof.Verify(genesis, out var why) ?? throw Nothing(file, why));
-            RememberedEpochs.Warn(genesis, later => proof.Verify(later, out var problem) is null ? problem : null);
+            var proven = proof.Verify(genesis, out var why) ?? throw Nothing(file, why);
+            RememberedEpochs.Confirm(file, genesis, later => proof.Verify(later, out var problem) is null ? problem : null);
+            Print(genesis, proven);
         }
         else
         {
             var proven = new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why);
+            RememberedEpochs.Confirm(file, genesis, later => proven.Receipt.Verify(later, out var problem) is null ? problem : null);
             Print(genesis, proven, arguments.GetValue(_machine));
-            RememberedEpochs.Warn(genesis, later => proven.Receipt.Verify(later, out var problem) is null ? problem : null);
         }
 
         return Task.FromResult(ExitCode.Ok);

@@ -28,7 +28,7 @@ internal sealed class GrantCommand : HostCommand
         "--until", "The last day on which the grant is valid, in UTC", "YYYY-MM-DD");
     private readonly Option<string?> _out = NewOption.OptionalText(
         "--out", "The output file; by default NAME.grant", "FILE");
-    private readonly Option<string> _directory = CommonOptions.Directory();
+    private readonly Option<string?> _directory = CommonOptions.Directory();
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
 
     public GrantCommand()
@@ -53,7 +53,7 @@ internal sealed class GrantCommand : HostCommand
         var scope = Text(_scope, arguments.GetRequiredValue(_scope), 0, ClientGrant.MaxScopeBytes);
         var until = Expiry(arguments.GetRequiredValue(_until)!);
         var file = arguments.GetValue(_out) ?? $"{name}.grant";
-        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
+        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetValue(_directory));
         var authorities = CredentialOptions.AuthoritiesOf(genesis);
         var names = arguments.IsGiven(_rights) ? arguments.GetRequiredValue(_rights) : DefaultRights;
         var rights = names.Aggregate(ClientRights.None, (all, right) => all | Enum.Parse<ClientRights>(right, ignoreCase: true));
