@@ -75,7 +75,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         var epoch = (await AskAsync(0, "epoch status")).Data["epoch"]!.GetValue<long>();
         await AskAsync(0, "epoch draft --leaders shuffled");
         for (var replica = 0; replica < 3; replica++)
-            await AskAsync(replica, $"--yes epoch approve epoch-{epoch + 1}.json");
+            await AskAsync(replica, $"epoch approve epoch-{epoch + 1}.json");
 
         Assert.Equal(
             $"epoch {epoch + 1} was submitted; 'epoch status' shows when it has begun\n",
