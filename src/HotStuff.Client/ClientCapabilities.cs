@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Client;
 
 /// <summary>
-/// What a client shares with the code that is built on it: its chain's formats, its clock, pushed changes and health checks. The object
-/// is opaque, and a wrapper only forwards it as its <see cref="IHotStuffClient.Capabilities"/>.
+/// What a client shares with the code that is built on it: its chain's formats, its clock, pushed changes and health checks. A
+/// wrapper forwards this object as its <see cref="IHotStuffClient.Capabilities"/>.
 /// </summary>
 public sealed class ClientCapabilities
 {
@@ -48,6 +48,12 @@ public sealed class ClientCapabilities
 
     /// <summary>The last exception of the rules, if they run in this process.</summary>
     internal Func<Exception?> LastFailure { get; init; } = () => null;
+
+    internal Func<CancellationToken, Task<ClientMember?>> Member { get; init; } = _ => Task.FromResult<ClientMember?>(null);
+
+    /// <summary>Returns the client's member, or null if the client has no grant. It connects if necessary.</summary>
+    /// <exception cref="HotStuffClientException">The client cannot connect, or its grant is from no authority of the chain.</exception>
+    public Task<ClientMember?> GetMemberAsync(CancellationToken cancellationToken = default) => Member(cancellationToken);
 
     /// <summary>The client's capabilities, or assumptions that hold on every chain.</summary>
     internal static ClientCapabilities Of(IHotStuffClient? client) => TryRead(client, static one => one.Capabilities) ?? Unknown;

@@ -20,10 +20,11 @@ public sealed class HotStuffClient : IHotStuffClient
 
     private readonly ClusterConnection _connection;
     private readonly bool _expectsKeyValueStore;
+    private readonly ClientCredentials? _credentials;
     private readonly SemaphoreSlim _longReads = new(MaxLongReads);
 
-    private HotStuffClient(ClusterConnection connection, bool expectsKeyValueStore) =>
-        (_connection, _expectsKeyValueStore) = (connection, expectsKeyValueStore);
+    private HotStuffClient(ClusterConnection connection, ClientOptions options) =>
+        (_connection, _expectsKeyValueStore, _credentials) = (connection, options.ExpectsKeyValueStore, options.Credentials);
 
     /// <summary>
     /// The current session id. It can change with the first command after an idle period, and after
@@ -46,6 +47,9 @@ public sealed class HotStuffClient : IHotStuffClient
         History = () => _connection.EpochsUpTo(_connection.Links.Latest.Epoch).All
             .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.View.Number ?? 0,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
+        Member = _ => Task.FromResult(_credentials is null
+            ? null
+            : ClientMember.Of(_credentials.Grant.AuthorityKey, [.. _connection.Epochs.All.Select(epoch => epoch.Limits)])),
         TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
         StatusOfQuorum = (timeout, cancellation) =>
             _connection.Queries.StatusOfQuorumAsync(_connection.Links.Latest, timeout, cancellation),
@@ -74,7 +78,7 @@ public sealed class HotStuffClient : IHotStuffClient
         try
         {
             await connection.BeginAsync(cancellation);
-            return new HotStuffClient(connection, options.ExpectsKeyValueStore);
+            return new HotStuffClient(connection, options);
         }
         catch
         {

@@ -11,6 +11,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     private ClientAccess? _access;
     private DateTimeOffset _time;
     private ulong _sessions;
+    private ProtocolLimits? _firstLimits;
 
     public Lock Lock { get; } = new();
 
@@ -54,6 +55,10 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         return table;
     }
 
+    /// <summary>All members count as founders.</summary>
+    public ClientMember MemberOf(ClientGrant grant) =>
+        ClientMember.Of(grant.AuthorityKey, [(_firstLimits ?? Limits) with { Authorities = _access!.Authorities, Owners = Owners }]);
+
     /// <summary>Lists an owner, unless it is listed already.</summary>
     public void NameOwner(string id, string name)
     {
@@ -75,6 +80,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     {
         var height = new Height(++Height);
         _time = Now;
+        _firstLimits ??= Limits;
         _access?.IsSeparated = Limits.Format.SeparatesAuthorities;
         if (table.Limits != Limits)
             table.Enter(Limits, height);

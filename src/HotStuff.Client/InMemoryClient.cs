@@ -89,6 +89,7 @@ public sealed class InMemoryClient : IHotStuffClient
         Clock = _chain.Clock,
         Limits = () => _chain.Limits,
         MaxCommandBytesEver = () => MaxCommandBytes,
+        Member = cancellation => Run(() => _grant is null ? null : _chain.MemberOf(_grant), cancellation),
         LastFailure = () => (_chain.Machine as IExplainedMachine)?.LastFailure,
     };
 

@@ -42,6 +42,9 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Epoch = () => _client?.Capabilities.Epoch() ?? default,
         History = () => _client?.Capabilities.History() ?? 0,
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
+        Member = cancellation => options.Credentials is null
+            ? Task.FromResult<ClientMember?>(null)
+            : UseAsync(client => client.Capabilities.Member(cancellation), cancellation),
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
         StatusOfQuorum = (timeout, cancellation) =>
             UseAsync(client => client.Capabilities.StatusOfQuorum!(timeout, cancellation), cancellation),

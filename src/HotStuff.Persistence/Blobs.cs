@@ -26,7 +26,7 @@ internal sealed class Blobs(StoreClient store)
         }
 
         Task SendAsync(int part) => store.SubmitAsync(
-            store.Request(EventOperation.Upload, upload).Number(part * size).Bytes(blob.Span.Slice(part * size, size)), cancellation);
+            StoreClient.Request(EventOperation.Upload, upload).Number(part * size).Bytes(blob.Span.Slice(part * size, size)), cancellation);
     }
 
     public async Task<ReadOnlyMemory<byte>> DownloadAsync(SnapshotInfo snapshot, CancellationToken cancellation)
@@ -48,13 +48,14 @@ internal sealed class Blobs(StoreClient store)
         return bytes;
 
         async Task<ReadOnlyMemory<byte>> FetchAsync(int position) => (await store.QueryAsync(
-            store.Request(EventOperation.Download, snapshot.Upload).Number(position), atLeast: null, cancellation)).Rest;
+            StoreClient.Request(EventOperation.Download, snapshot.Upload).Number(position), atLeast: null, cancellation)).Rest;
     }
 
     // One attempt is enough, because the replicas also remove abandoned uploads, though much later.
     private async Task DiscardAsync(string upload)
     {
-        Task sent = store.Client.ReadAsync(store.Request(EventOperation.Discard, upload).Memory, store.Stopped);
+        var command = StoreClient.Request(EventOperation.Discard, upload);
+        Task sent = store.Client.ReadAsync(StoreClient.InSpace(await store.SpaceAsync(store.Stopped), command), store.Stopped);
         await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -116,7 +116,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         // Each copy of the command removes some events. Most deletions need only one.
         for (var (copies, hasMore) = (1, last > 0); hasMore; copies = Math.Min(4 * copies, DeletionsInFlight))
         {
-            var command = _store.Request(EventOperation.Delete, persistenceId).Number(last);
+            var command = StoreClient.Request(EventOperation.Delete, persistenceId).Number(last);
             var responses = await Task.WhenAll(Enumerable.Range(0, copies).Select(_ => _store.SubmitAsync(command, cancellationToken)));
             hasMore = Array.TrueForAll(responses, response => response.Flag());
         }
@@ -131,7 +131,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
 
     private async Task AppendAsync(Append append, CancellationToken cancellation)
     {
-        var command = _store.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
+        var command = StoreClient.Request(EventOperation.Append, append.Id).Text(append.Writer).Number(append.Position.BeginWrite());
         await _store.Import.CheckWriteAsync(append.Id, hasData: false, cancellation);
         try
         {

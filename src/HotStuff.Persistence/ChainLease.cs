@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Event;
 
@@ -13,7 +14,6 @@ internal sealed class ChainLease : Lease
 {
     private readonly Lock _lock = new();
     private readonly StoreClient _store;
-    private readonly SharedSpaceGuard? _sharedSpace;
     private readonly TimeProvider _clock;
     private readonly ILoggingAdapter _log;
     private readonly ITimer _expiry;
@@ -37,9 +37,6 @@ internal sealed class ChainLease : Lease
         StoreClient.RequireAtMost(
             EventLimits.LeaseTicks / TimeSpan.TicksPerSecond, (long)Times.HeartbeatTimeout.TotalSeconds, "heartbeat-timeout", "seconds");
         (_store, _log) = (StoreClient.Of(system, settings.LeaseConfig), Logging.GetLogger(system, typeof(ChainLease)));
-        _sharedSpace = SharedSpaceGuard.Of(system, settings.LeaseConfig);
-        if (_sharedSpace is not null)
-            SettingWarnings.Log(system, $"a lease in the space {_store.Space} does not exclude nodes of 0.3.0. {_sharedSpace.Advice}");
         _clock = _store.Clock;
         _holder = NewHolder();
         _expiry = _clock.CreateTimer(_ => ReportIfLost(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -104,7 +101,7 @@ internal sealed class ChainLease : Lease
 
     private string NewHolder() => FormattableString.Invariant($"{_prefix}{++_holders}");
 
-    private WireWriter Request(EventOperation operation) => _store.Request(operation, Settings.LeaseName);
+    private WireWriter Request(EventOperation operation) => StoreClient.Request(operation, Settings.LeaseName);
 
     private bool WasReleased(string holder)
     {
@@ -130,8 +127,6 @@ internal sealed class ChainLease : Lease
             return await AskAsync(async timeout =>
             {
                 await previous;
-                if (_sharedSpace is not null)
-                    await _sharedSpace.CheckLeaseAsync(Settings.LeaseName, timeout);
                 return await _store.SubmitAsync(command(), timeout);
             });
         }
@@ -154,7 +149,10 @@ internal sealed class ChainLease : Lease
             }
             catch (LeaseException failure)
             {
-                if (CheckLease())
+                // The split brain resolver would otherwise learn of invalid settings only during a split.
+                if (failure.InnerException is ConfigurationException)
+                    _log.Error("{0}", failure.Message);
+                else if (CheckLease())
                     _log.Warning("{0}", failure.Message);
             }
         }

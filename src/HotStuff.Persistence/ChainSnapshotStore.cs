@@ -100,16 +100,16 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
             return;
         await _store.Import.CheckWriteAsync(persistenceId, hasData: false, cancellationToken);
         await foreach (var chunk in ListAsync(persistenceId, criteria, cancellationToken).Chunk(DeletionsInFlight))
-        {
-            await Task.WhenAll(chunk.Select(info => _store.SubmitAsync(
-                _store.Request(EventOperation.DeleteSnapshot, persistenceId).Number(info.Sequence).Text(info.Upload), cancellationToken)));
-        }
+            await Task.WhenAll(chunk.Select(info => _store.SubmitAsync(Deletion(info), cancellationToken)));
+
+        WireWriter Deletion(SnapshotInfo info) =>
+            StoreClient.Request(EventOperation.DeleteSnapshot, persistenceId).Number(info.Sequence).Text(info.Upload);
     }
 
     /// <summary>Returns false if the chain's format lacks the command.</summary>
     private async Task<bool> TryReplaceAsync(SnapshotMetadata metadata, WireWriter blob, long saves, CancellationToken cancellation)
     {
-        var command = _store.Request(EventOperation.ReplaceSnapshot, metadata.PersistenceId).Number(metadata.SequenceNr);
+        var command = StoreClient.Request(EventOperation.ReplaceSnapshot, metadata.PersistenceId).Number(metadata.SequenceNr);
         try
         {
             await _store.SubmitAsync(command.Number(metadata.Timestamp.Ticks).Raw(blob.Span).Number(saves), cancellation);
@@ -132,7 +132,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         var (id, sequence) = (metadata.PersistenceId, metadata.SequenceNr);
         var replaced = await SelectAsync(id, new(sequence, DateTime.MaxValue, sequence), cancellation);
         var ticks = Math.Clamp((replaced?.Ticks + 1) ?? 0, metadata.Timestamp.Ticks, DateTime.MaxValue.Ticks);
-        var command = _store.Request(EventOperation.SaveSnapshot, id).Number(sequence).Number(ticks).Raw(blob.Span);
+        var command = StoreClient.Request(EventOperation.SaveSnapshot, id).Number(sequence).Number(ticks).Raw(blob.Span);
         await _store.SubmitAsync(command, cancellation);
     }
 
@@ -146,7 +146,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         var (highest, count) = (criteria.MaxSequenceNr, EventLimits.SnapshotsPerList);
         while (count == EventLimits.SnapshotsPerList && highest >= Math.Max(criteria.MinSequenceNr, 0))
         {
-            var (list, _) = await _store.ReadAsync(_store.Request(EventOperation.Snapshots, id).Number(highest), cancellation);
+            var (list, _) = await _store.ReadAsync(StoreClient.Request(EventOperation.Snapshots, id).Number(highest), cancellation);
             for (count = 0; list.HasMore; count++)
             {
                 var info = SnapshotInfo.Read(list);

@@ -91,7 +91,7 @@ internal sealed class Follower(StoreClient store)
         while (true)
         {
             var growth = StoreClient.Open(await poller.NextAsync(
-                upTo => store.Request(EventOperation.Growth, "").Number(offset).Number(ids).Number(upTo.Number).Span.ToArray(),
+                upTo => StoreClient.InSpace(store.Space, Growth().Number(upTo.Number)).ToArray(),
                 hasMore,
                 stop));
             store.RequireHistory(history);
@@ -103,6 +103,8 @@ internal sealed class Follower(StoreClient store)
                 Wake(index, name, new IndexEnd(end, poller.UpTo), stop);
             }
         }
+
+        WireWriter Growth() => StoreClient.Request(EventOperation.Growth, "").Number(offset).Number(ids);
     }
 
     // Growth shows only events that still exist. A stream with an upper bound must also learn of a last event that was deleted at once.

@@ -1,4 +1,5 @@
 using System.Text;
+using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -26,7 +27,7 @@ public static class HotStuffPersistence
     /// <summary>Adds the journal and the snapshot store as the default plugins, and the read journal and the lease.</summary>
     /// <param name="builder">The actor system's builder.</param>
     /// <param name="genesisFile">The chain's genesis file; null if HOCON or a <see cref="HotStuffClientSetup"/> names the chain.</param>
-    /// <param name="space">Separates this application's data from that of others; by default the actor system's name.</param>
+    /// <param name="space">Separates this application's data from that of others; null for the default.</param>
     /// <param name="clientKeyFile">The client's key, on a chain with authorities.</param>
     /// <param name="grantFile">The grant for that key.</param>
     /// <param name="journalBuilder">Adds event adapters and a health check.</param>
@@ -45,14 +46,13 @@ public static class HotStuffPersistence
         SetConnection(builder, StoreSettings.Section, genesisFile, space, clientKeyFile, grantFile);
         return builder.WithJournalAndSnapshot(journal, snapshots, journalBuilder, snapshotBuilder)
             .AddHocon(DefaultConfiguration, HoconAddMode.Append)
-            .WithValidation(root => PluginSections.Journal(root, journal.PluginId))
-            .WithValidation(root => PluginSections.SnapshotStore(root, snapshots.PluginId));
+            .WithActors((system, _) => ValidateAsync(system, journal.PluginId, snapshots.PluginId));
     }
 
     /// <summary>Adds only the <see cref="Lease"/>, for an application that keeps its events elsewhere.</summary>
     /// <param name="builder">The actor system's builder.</param>
     /// <param name="genesisFile">The chain's genesis file; null if HOCON or a <see cref="HotStuffClientSetup"/> names the chain.</param>
-    /// <param name="space">Separates this application's leases from those of others; by default the actor system's name.</param>
+    /// <param name="space">Separates this application's leases from those of others; null for the default.</param>
     /// <param name="clientKeyFile">The client's key, on a chain with authorities.</param>
     /// <param name="grantFile">The grant for that key.</param>
     public static AkkaConfigurationBuilder WithHotStuffLease(
@@ -64,14 +64,26 @@ public static class HotStuffPersistence
     {
         ArgumentNullException.ThrowIfNull(builder);
         SetConnection(builder, LeasePath, genesisFile, space, clientKeyFile, grantFile);
-        // No program of 0.3.0 calls this method.
-        builder.AddHocon($"{LeasePath}.{SharedSpaceGuard.Setting} = on", HoconAddMode.Append);
-        return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append).WithValidation(root => root.GetConfig(LeasePath));
+        return builder.AddHocon(LeaseConfiguration, HoconAddMode.Append)
+            .WithActors((system, _) => StoreClient.Of(system, system.Settings.Config.GetConfig(LeasePath)).ValidateAsync());
     }
 
     // Invalid settings stop the host, instead of failing each actor later.
-    private static AkkaConfigurationBuilder WithValidation(this AkkaConfigurationBuilder builder, Func<Config, Config> section) =>
-        builder.WithActors((system, _) => StoreClient.Of(system, section(system.Settings.Config)).Validate());
+    private static Task ValidateAsync(ActorSystem system, string journalId, string snapshotStoreId)
+    {
+        var root = system.Settings.Config;
+        var (journal, snapshots) = (PluginSections.Journal(root, journalId), PluginSections.SnapshotStore(root, snapshotStoreId));
+        Payloads.Of(system, journalId, journal).Validate();
+        Payloads.Of(system, snapshotStoreId, snapshots).Validate();
+        // The application may use neither of these two, so they need no connection.
+        foreach (var path in (string[])[LeasePath, HotStuffReadJournal.Identifier])
+        {
+            if (StoreClient.Of(system, root.GetConfig(path)).Problem is { } problem)
+                throw new ConfigurationException(problem);
+        }
+
+        return Task.WhenAll(StoreClient.Of(system, journal).ValidateAsync(), StoreClient.Of(system, snapshots).ValidateAsync());
+    }
 
     // Akka.Hosting puts this line in front of the application's HOCON, where it would hide the application's setting.
     private static StringBuilder WithoutSerializer(StringBuilder hocon) => hocon.Replace("serializer = null", "");

@@ -19,7 +19,6 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private readonly Payloads _payloads;
     private readonly EventAdapters _adapters;
     private readonly SharedSpaceGuard? _sharedSpace;
-    private readonly (bool ById, bool AcrossIds) _isStrict;
 
     internal HotStuffReadJournal(ExtendedActorSystem system, Config config)
     {
@@ -27,13 +26,6 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
         journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
         _store = StoreClient.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
         _sharedSpace = SharedSpaceGuard.OfQueries(system, config, PluginSections.Journal(system.Settings.Config, journal));
-        _isStrict = config.GetString(DeletionCheck.Setting) switch
-        {
-            null or "by-id" => (true, false),
-            "all" => (true, true),
-            "none" => (false, false),
-            var other => throw new ConfigurationException($"{DeletionCheck.Setting} is '{other}'; allowed: by-id, all, none"),
-        };
         _payloads = new Payloads(system);
         _adapters = persistence.AdaptersFor(journal);
     }
@@ -79,11 +71,8 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private static Source<IndexEntry, NotUsed> Entries(IndexReader reader, long first, long last) =>
         Source.From(() => reader.ReadAsync(first, last)).SelectMany(page => page).Buffer(16, OverflowStrategy.Backpressure);
 
-    private IndexReader Reader(EventIndex index, string name, bool isLive = false) => new(_store, index, name, isLive)
-    {
-        IsStrict = index == EventIndex.ById ? _isStrict.ById : _isStrict.AcrossIds,
-        SharedSpace = _sharedSpace,
-    };
+    private IndexReader Reader(EventIndex index, string name, bool isLive = false) =>
+        new(_store, index, name, isLive) { SharedSpace = _sharedSpace };
 
     private Source<string, NotUsed> Ids(bool isLive) =>
         Entries(Reader(EventIndex.Ids, "", isLive), 1, long.MaxValue).Select(entry => entry.Id);
@@ -92,8 +81,9 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
         Entries(reader, first, last).SelectMany(entry =>
         {
             var (record, (value, manifest)) = (entry.Record, _payloads.Read(entry.Record.Payload));
+            var offset = StoredOffsets.Of(record.Offset, entry.History);
             return _adapters.Get(value.GetType()).FromJournal(value, manifest).Events.Select(adapted =>
-                new EventEnvelope(new Sequence(record.Offset), entry.Id, entry.Sequence, adapted, record.Ticks, record.Tags));
+                new EventEnvelope(offset, entry.Id, entry.Sequence, adapted, record.Ticks, record.Tags));
         });
 }
 

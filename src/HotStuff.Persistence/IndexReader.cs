@@ -8,14 +8,11 @@ namespace HotStuff.Persistence;
 internal readonly record struct IndexEnd(long Position, Height Height, long Deletions = 0, long Saves = 0);
 
 /// <summary>An entry of an index. The index of ids has only the id.</summary>
-internal sealed record IndexEntry(string Id, long Sequence, EventRecord Record);
+internal sealed record IndexEntry(string Id, long Sequence, EventRecord Record, long History);
 
 /// <summary>Reads one index in pages. A live reader waits out an outage, and any other fails after the client's timeout.</summary>
 internal sealed class IndexReader(StoreClient store, EventIndex index, string name, bool isLive = false)
 {
-    /// <summary>Whether a reader that is not live fails when a deletion overtakes it, instead of leaving out the deleted events.</summary>
-    public bool IsStrict { get; init; } = true;
-
     public SharedSpaceGuard? SharedSpace { get; init; }
 
     public async Task<IndexEnd> EndAsync(CancellationToken cancellation)
@@ -25,6 +22,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     }
 
     /// <summary>Reads up to the current end, and if live, follows the index. A negative first position counts from the end.</summary>
+    /// <remarks>Except for an id, a positive first position is one more than a stored offset.</remarks>
     public async IAsyncEnumerable<List<IndexEntry>> ReadAsync(
         long first, long last, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -34,13 +32,8 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             await subscription.Started.WaitAsync(cancellation);
         var end = await CheckedAsync(await EndAsync(cancellation));
         var history = store.History;
-        if (index != EventIndex.ById && first - 1 > end.Position)
-        {
-            throw new InvalidOperationException(
-                $"the offset {first - 1} is beyond the last offset {end.Position} of the space {store.Space}, so it comes from another "
-                + "journal or space, or from before a restore; reset the stored offset");
-        }
-
+        if (index != EventIndex.ById && first > 0)
+            first = StoredOffsets.PositionOf(first - 1, end.Position, history, store.Space) + 1;
         if (first < 0)
             first = (await QueryAsync(Request(EventOperation.Rewind).Number(end.Position).Number(-first), end, cancellation)).Number();
         while (true)
@@ -66,13 +59,13 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         }
     }
 
-    /// <summary>A strict reader that is not live returns all events that an id had at <paramref name="end"/>, or fails.</summary>
+    /// <summary>A reader that is not live returns all events that an id had at <paramref name="end"/>, or fails.</summary>
     public async IAsyncEnumerable<List<IndexEntry>> PagesAsync(
         long first, IndexEnd end, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (isExact, history) = (index == EventIndex.ById && IsStrict && !isLive, store.History);
+        var (isExact, history) = (index == EventIndex.ById && !isLive, store.History);
         first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
-        var acrossIds = index is EventIndex.ByTag or EventIndex.All && IsStrict && !isLive ? new DeletionCheck(store, end.Deletions) : null;
+        var acrossIds = index is EventIndex.ByTag or EventIndex.All && !isLive ? new DeletionCheck(store, end.Deletions) : null;
         var next = FetchAsync(first);
         while (await next is { } page)
         {
@@ -80,7 +73,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             while (page.HasMore)
             {
                 var id = page.Text();
-                entries.Add(new(index == EventIndex.ById ? name : id, page.Number(), EventRecord.Read(new WireReader(page.Bytes()))));
+                entries.Add(new(index == EventIndex.ById ? name : id, page.Number(), EventRecord.Read(new(page.Bytes())), history));
             }
 
             store.RequireHistory(history);
@@ -91,7 +84,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
             // The replicas prepare the next page while the caller deserializes this one.
             next = FetchAsync(first);
             if (acrossIds is not null)
-                await acrossIds.CheckAsync(entries, cancellation);
+                await acrossIds.CheckAsync(entries, isLast: first > end.Position, cancellation);
             yield return entries;
         }
 
@@ -102,7 +95,7 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
 
     public InvalidOperationException Overtaken() => new($"events of {name} were deleted while they were being read; try again");
 
-    private WireWriter Request(EventOperation operation) => store.Request(operation, name).Number((long)index);
+    private WireWriter Request(EventOperation operation) => StoreClient.Request(operation, name).Number((long)index);
 
     private Task<WireReader> QueryAsync(WireWriter query, IndexEnd end, CancellationToken cancellation) =>
         AskAsync(() => store.QueryAsync(query, end.Height, cancellation), cancellation);

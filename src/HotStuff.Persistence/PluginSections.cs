@@ -26,9 +26,10 @@ internal static class PluginSections
     public static IEnumerable<string> Keys(Config? section) =>
         section is { IsEmpty: false } ? section.AsEnumerable().Select(one => one.Key) : [];
 
-    /// <summary>The keys of a section that are neither Akka's nor those of a read journal.</summary>
-    public static IEnumerable<string> OwnKeys(Config root, Config? plugin) => Keys(plugin).Except(Standard).Except(FallbackKeys(root))
-        .Where(key => key != DeletionCheck.Setting || Type.GetType(plugin!.GetString("class") ?? "") != typeof(ReadJournalProvider));
+    /// <summary>The keys of a section that are not Akka's.</summary>
+    public static IEnumerable<string> OwnKeys(Config root, Config? plugin) => Keys(plugin).Except(Standard).Except(FallbackKeys(root));
+
+    public static bool IsChainJournal(Config? plugin) => Type.GetType(plugin?.GetString("class") ?? "") == typeof(ChainJournal);
 
     private static Config Merge(Config root, string id, string fallback) =>
         (root.GetConfig(id) ?? Config.Empty).WithFallback(root.GetConfig(fallback) ?? Config.Empty);

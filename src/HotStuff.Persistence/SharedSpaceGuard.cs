@@ -5,14 +5,15 @@ using HotStuff.Client;
 namespace HotStuff.Persistence;
 
 /// <summary>
-/// Version 0.3.0 ignored a plugin's own space and chain, and used those of the shared section. This keeps a plugin from starting empty
-/// while its data is there.
+/// Keeps a plugin with a space or chain of its own from starting empty while its data is in the space of the shared section. That happens
+/// if the setting is new, or if 0.3.0 has run with it, which ignored it.
 /// </summary>
 internal sealed class SharedSpaceGuard
 {
-    public const string Setting = "ignore-shared-space";
+    private const string Advice =
+        "To continue with that data, remove space and genesis-file from the plugin's section. "
+        + $"To leave it behind, set {StoreSettings.Section}.space to an unused name, and give each plugin its own space";
 
-    private readonly ActorSystem _system;
     private readonly StoreClient _own;
     private readonly StoreClient _shared;
     private readonly StoreClient? _defaultJournal;
@@ -21,11 +22,7 @@ internal sealed class SharedSpaceGuard
     private volatile bool _isSettled;
 
     private SharedSpaceGuard(ActorSystem system, StoreClient own, StoreClient? defaultJournal, bool isDefault) =>
-        (_system, _own, _shared, _defaultJournal, _isDefault) = (system, own, StoreClient.Of(system), defaultJournal, isDefault);
-
-    public string Advice =>
-        $"Version 0.3.0 ignored space and genesis-file in a plugin's section, and used the space {_shared.Space} of "
-        + $"{StoreSettings.Section}. Remove them from the plugin's section to continue there, or set {Setting} = on";
+        (_own, _shared, _defaultJournal, _isDefault) = (own, StoreClient.Of(system), defaultJournal, isDefault);
 
     private bool IsOnOtherChain => _own.Place.GenesisFile != _shared.Place.GenesisFile;
 
@@ -55,24 +52,24 @@ internal sealed class SharedSpaceGuard
 
     public async Task CheckSnapshotsAsync(string id, CancellationToken cancellation)
     {
-        // An actor with events here has run with a later version.
+        // An actor with events here has run with these settings.
         if (_isSettled || (_isDefault && await HasAsync(_own, EventIndex.ById, id, cancellation)))
             return;
         await CheckSpaceAsync(cancellation);
-        await CheckAsync($"the snapshots of {id}", one => one.Request(EventOperation.Snapshots, id).Number(long.MaxValue), cancellation);
-    }
+        if (!_isSettled && !await HasSnapshotsAsync(_own))
+            await RequireNoneAsync($"the snapshots of {id}", () => HasSnapshotsAsync(_shared), cancellation);
 
-    public Task CheckLeaseAsync(string name, CancellationToken cancellation) =>
-        CheckAsync($"the lease {name}", one => one.Request(EventOperation.Lease, name), cancellation);
+        async Task<bool> HasSnapshotsAsync(StoreClient store) =>
+            (await store.ReadAsync(StoreClient.Request(EventOperation.Snapshots, id).Number(long.MaxValue), cancellation)).Response.HasMore;
+    }
 
     private static SharedSpaceGuard? Create(ActorSystem system, bool isDefaultReadJournal, params Config?[] plugins)
     {
         var (root, own, shared) = (system.Settings.Config, StoreClient.Of(system, plugins), StoreClient.Of(system));
-        var confirming = plugins.Append(root.GetConfig(StoreSettings.Section)).FirstOrDefault(one => one?.HasPath(Setting) == true);
-        if (own.Place == shared.Place || !shared.HasChain || RawSystem.Is(system) || confirming?.GetBoolean(Setting) == true)
+        if (own.Place == shared.Place || !shared.HasChain || RawSystem.Is(system))
             return null;
         var journal = root.GetString("akka.persistence.journal.plugin") is { Length: > 0 } id ? PluginSections.Journal(root, id) : null;
-        var store = Type.GetType(journal?.GetString("class") ?? "") == typeof(ChainJournal) ? StoreClient.Of(system, journal) : null;
+        var store = PluginSections.IsChainJournal(journal) ? StoreClient.Of(system, journal) : null;
         return new SharedSpaceGuard(system, own, store, isDefaultReadJournal || store?.Place == own.Place);
     }
 
@@ -93,23 +90,13 @@ internal sealed class SharedSpaceGuard
         || (_defaultJournal is { } journal && journal.Place.GenesisFile == _own.Place.GenesisFile
             && await HasAsync(journal, EventIndex.Ids, "", cancellation));
 
-    private async Task CheckAsync(string subject, Func<StoreClient, WireWriter> query, CancellationToken cancellation)
-    {
-        if (!_isSettled && !await IsInAsync(_own))
-            await RequireNoneAsync(subject, () => IsInAsync(_shared), cancellation);
-
-        // Both responses begin with a record. That of a lease which was released but never held has only zeros.
-        async Task<bool> IsInAsync(StoreClient store) =>
-            (await store.ReadAsync(query(store), cancellation)).Response.Rest.Span.ContainsAnyExcept((byte)0);
-    }
-
     private async Task RequireNoneAsync(string subject, Func<Task<bool>> isLeftBehind, CancellationToken cancellation)
     {
         // An application that runs on its own chain must not depend on the shared one.
         if (!_isSettled && IsOnOtherChain && await UsesOwnChainAsync(cancellation))
             _isSettled = true;
         if (!_isSettled && await AskSharedAsync(isLeftBehind))
-            throw new ConfigurationException($"the plugin's space {_own.Space} lacks {subject}, unlike the shared space. {Advice}");
+            throw new ConfigurationException($"the plugin's space {_own.Space} lacks {subject}, unlike {_shared.Space}. {Advice}");
     }
 
     private async Task<bool> AskSharedAsync(Func<Task<bool>> ask)
@@ -126,10 +113,8 @@ internal sealed class SharedSpaceGuard
         }
         catch (Exception failure) when (IsOnOtherChain || failure is not (HotStuffClientException or OperationCanceledException))
         {
-            // The caller's own timeout may hide the exception.
-            var problem = $"the plugin could not check whether its data is in the shared space. {Advice}";
-            SettingWarnings.Log(_system, problem);
-            throw new ConfigurationException($"{problem}. The cause: {failure.Message}", failure);
+            throw new ConfigurationException(
+                $"the plugin could not check whether its data is in the space of {StoreSettings.Section}: {failure.Message}", failure);
         }
     }
 }

@@ -22,16 +22,19 @@ internal sealed class StoreClient
 
     // Lazy, so that invalid settings fail each request with the reason. If a plugin's constructor throws, its callers only time out.
     private readonly Lazy<IHotStuffClient> _client;
+    private readonly string _systemName;
+    private volatile string? _space;
 
-    private StoreClient(ActorSystem system, StoreSettings settings)
+    private StoreClient(ActorSystem system, StoreSettings settings, string? problem)
     {
         var setup = system.Settings.Setup.Get<HotStuffClientSetup>().GetOrElse(null!);
-        Space = settings.Space ?? system.Name;
-        Place = (Space, setup is null ? settings.GenesisFile : null);
+        (_systemName, _space, Problem) = (system.Name, settings.Space, problem);
+        Place = (settings.Space, setup is null ? settings.GenesisFile : null);
         HasChain = setup is not null || File.Exists(settings.GenesisFile);
-        _client = new(() => setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient))));
-        var ignoresImport = system.Settings.Config.GetBoolean($"{StoreSettings.Section}.{ImportGuard.Setting}");
-        Import = new ImportGuard(this, isDisabled: ignoresImport || RawSystem.Is(system));
+        _client = new(() => problem is not null
+            ? throw new ConfigurationException(problem)
+            : setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient))));
+        Import = new ImportGuard(this, isDisabled: RawSystem.Is(system));
         Clock = setup?.Clock ?? TimeProvider.System;
         Follower = new Follower(this);
         var stopped = new CancellationTokenSource();
@@ -41,10 +44,14 @@ internal sealed class StoreClient
 
     public IHotStuffClient Client => _client.Value;
 
-    public string Space { get; }
+    /// <summary>Until the first request has found the default space, this is a name that is at least as long.</summary>
+    public string Space => _space ?? DefaultSpace.LongestPrefix + _systemName;
 
     /// <summary>Connections with equal places have the same data.</summary>
-    public (string Space, string? GenesisFile) Place { get; }
+    public (string? Space, string? GenesisFile) Place { get; }
+
+    /// <inheritdoc cref="StoreSettings.Problem"/>
+    public string? Problem { get; }
 
     public bool HasChain { get; }
 
@@ -69,10 +76,10 @@ internal sealed class StoreClient
     {
         var (root, hasOwnClient) = (system.Settings.Config, system.Settings.Setup.Get<HotStuffClientSetup>().HasValue);
         var settings = StoreSettings.Of(root, plugins);
-        // Only the first section is the caller's own. A read journal may take its adapters from a journal of another kind.
-        foreach (var warning in settings.Warnings(root, plugins.FirstOrDefault(), hasOwnClient))
-            SettingWarnings.Log(system, warning);
-        return system.WithExtension<Stores, Provider>().GetOrAdd(settings, static (key, owner) => new StoreClient(owner, key), system);
+        return system.WithExtension<Stores, Provider>().GetOrAdd(
+            (settings, settings.Problem(root, plugins, hasOwnClient)),
+            static (key, owner) => new StoreClient(owner, key.Settings, key.Problem),
+            system);
     }
 
     /// <summary>Any other id has no data. Its reads must succeed, because failures open the circuit breaker for all actors.</summary>
@@ -108,16 +115,32 @@ internal sealed class StoreClient
             {
                 return await request().WaitAsync(cancellation);
             }
-            catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable
-                or ClientFailure.Overloaded or ClientFailure.SessionExpired or ClientFailure.ResultForgotten)
+            catch (HotStuffClientException failure) when (IsOutage(failure))
             {
                 await Task.Delay(pause, cancellation);
             }
         }
     }
 
-    /// <summary>Throws if the settings or the files that they name are invalid. It does not wait for the replicas.</summary>
-    public void Validate() => _ = (Client, Request(EventOperation.End, ""));
+    /// <summary>Throws if the settings or the files that they name are invalid. An outage only postpones the choice of the space.</summary>
+    public async Task ValidateAsync()
+    {
+        try
+        {
+            await SpaceAsync(Stopped);
+        }
+        catch (HotStuffClientException failure) when (IsOutage(failure))
+        {
+            // The first request tries again.
+        }
+    }
+
+    public async ValueTask<string> SpaceAsync(CancellationToken cancellation)
+    {
+        var client = Client;
+        _space ??= DefaultSpace.Of(_systemName, client.Capabilities is { } known ? await known.GetMemberAsync(cancellation) : null);
+        return Checked(_space, "the name of the space", EventLimits.SpaceBytes);
+    }
 
     public void RequireHistory(long history)
     {
@@ -125,13 +148,17 @@ internal sealed class StoreClient
             throw new InvalidOperationException("the chain was restored, so offsets may be used again");
     }
 
-    public WireWriter Request(EventOperation operation, string name) => new WireWriter().Number((long)operation)
-        .Text(Checked(Space, "the name of the space", EventLimits.SpaceBytes))
-        .Text(Checked(name, "the persistence id"));
+    /// <summary>Begins a request without its space, which <see cref="InSpace"/> inserts.</summary>
+    public static WireWriter Request(EventOperation operation, string name) =>
+        new WireWriter().Number((long)operation).Text(Checked(name, "the persistence id"));
+
+    // The operation is one byte.
+    public static ReadOnlyMemory<byte> InSpace(string space, WireWriter request) =>
+        new WireWriter().Raw(request.Span[..1]).Text(space).Raw(request.Span[1..]).Memory;
 
     // ReadAsync resubmits a command whose result was lost, which is safe for idempotent commands too.
-    public async Task<WireReader> SubmitAsync(WireWriter command, CancellationToken cancellation) =>
-        Open((await RetryAsync(() => Client.ReadAsync(command.Memory, cancellation), cancellation)).Result);
+    public async Task<WireReader> SubmitAsync(WireWriter command, CancellationToken cancellation) => Open(await RetryAsync(
+        async () => (await Client.ReadAsync(InSpace(await SpaceAsync(cancellation), command), cancellation)).Result, cancellation));
 
     /// <summary>Submits a command that ends with a blob, after uploading the bytes that do not fit into it.</summary>
     public Task SubmitAsync(WireWriter command, ReadOnlyMemory<byte> blob, bool isKept, CancellationToken cancellation) =>
@@ -140,16 +167,20 @@ internal sealed class StoreClient
     /// <summary>Reads linearizably, without a block if possible. Queries for the returned height see at least that state.</summary>
     public async Task<(WireReader Response, Height Height)> ReadAsync(WireWriter query, CancellationToken cancellation)
     {
-        if (await Client.TryQueryLatestAsync(query.Memory, cancellation) is { } latest)
+        var bytes = InSpace(await SpaceAsync(cancellation), query);
+        if (await Client.TryQueryLatestAsync(bytes, cancellation) is { } latest)
             return (Open(latest.Result), latest.Height);
-        var ordered = await Client.ReadAsync(query.Memory, cancellation);
+        var ordered = await Client.ReadAsync(bytes, cancellation);
         return (Open(ordered.Result), ordered.Height);
     }
 
     /// <summary>Without a height, the query sees this client's completed commands and linearizable reads.</summary>
-    public async Task<WireReader> QueryAsync(WireWriter query, Height? atLeast, CancellationToken cancellation) => Open(atLeast is null
-        ? (await Client.QueryAsync(query.Memory, cancellation)).Result
-        : (await Client.QueryAsync(query.Memory, atLeast.Value, cancellation)).Result);
+    public async Task<WireReader> QueryAsync(WireWriter query, Height? atLeast, CancellationToken cancellation)
+    {
+        var bytes = InSpace(await SpaceAsync(cancellation), query);
+        var response = atLeast is { } height ? Client.QueryAsync(bytes, height, cancellation) : Client.QueryAsync(bytes, cancellation);
+        return Open((await response).Result);
+    }
 
     /// <summary>Adds a read to Akka's own check, which notices an outage only after several requests have failed.</summary>
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(PersistenceHealthCheckResult breaker, CancellationToken cancellation)
@@ -169,6 +200,9 @@ internal sealed class StoreClient
         }
     }
 
+    private static bool IsOutage(HotStuffClientException failure) => failure.Reason is ClientFailure.TimedOut
+        or ClientFailure.NoQuorumReachable or ClientFailure.Overloaded or ClientFailure.SessionExpired or ClientFailure.ResultForgotten;
+
     private ReconnectingClient Connect(ClientOptions options, ILoggingAdapter log)
     {
         options.Credentials?.Watch(line => log.Warning("{0}", line), line => log.Info("{0}", line));
@@ -183,7 +217,7 @@ internal sealed class StoreClient
         }
     }
 
-    private sealed class Stores : ConcurrentDictionary<StoreSettings, StoreClient>, IExtension;
+    private sealed class Stores : ConcurrentDictionary<(StoreSettings Settings, string? Problem), StoreClient>, IExtension;
 
     private sealed class Provider : ExtensionIdProvider<Stores>
     {

@@ -9,8 +9,7 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
 {
     public const string Section = "akka.persistence.hotstuff";
 
-    private static readonly string[] Keys =
-        ["space", "genesis-file", "epoch-file", "client-key-file", "grant-file", "tls", SharedSpaceGuard.Setting];
+    private static readonly string[] Keys = ["space", "genesis-file", "epoch-file", "client-key-file", "grant-file", "tls"];
 
     /// <summary>Takes each value from the first of the plugins' sections that has it, or else from the shared section.</summary>
     public static StoreSettings Of(Config root, params Config?[] plugins)
@@ -22,15 +21,19 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
             is { Length: > 0 } found ? found : null;
     }
 
-    /// <summary>Describes the settings that have no effect. They are no errors, because programs of 0.3.0 run with them.</summary>
-    public IEnumerable<string> Warnings(Config root, Config? plugin, bool hasOwnClient)
+    /// <summary>Describes a setting that would have no effect; null if there is none.</summary>
+    public string? Problem(Config root, Config?[] plugins, bool hasOwnClient)
     {
-        foreach (var key in PluginSections.OwnKeys(root, plugin).Except(Keys, StringComparer.Ordinal))
-            yield return $"a HotStuff plugin ignores {key}, which is not a setting; besides Akka's, it has: {string.Join(", ", Keys)}";
-        foreach (var key in PluginSections.Keys(root.GetConfig(Section)).Except(Keys.Append(ImportGuard.Setting), StringComparer.Ordinal))
-            yield return $"{Section}.{key} is not a setting, and is ignored; this section has: {string.Join(", ", Keys)}";
-        if (hasOwnClient && this != Of(root) with { Space = Space })
-            yield return $"all plugins use the client of {nameof(HotStuffClientSetup)}, so the connection in a plugin's section is ignored";
+        // Only the first section is the caller's own. A read journal may take its adapters from a journal of another kind.
+        var ours = plugins.Where((plugin, index) => index == 0 || PluginSections.IsChainJournal(plugin));
+        var allowed = string.Join(", ", Keys);
+        if (PluginSections.Keys(root.GetConfig(Section)).Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } shared)
+            return $"{Section}.{shared} is not a setting; this section has: {allowed}";
+        if (ours.SelectMany(one => PluginSections.OwnKeys(root, one)).Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } key)
+            return $"the section of a HotStuff plugin has {key}, which is not a setting; besides Akka's, it may have: {allowed}";
+        return hasOwnClient && this != Of(root) with { Space = Space }
+            ? $"all plugins use the client of {nameof(HotStuffClientSetup)}, so remove the connection from the plugin's section"
+            : null;
     }
 
     /// <summary>Reads the files. The caller disposes the credentials.</summary>

@@ -40,6 +40,10 @@ check_out() {
   sed -i -E -e '/src\/HotStuff\.(Host|Analyzers|Cluster\/buildTransitive)\//d' \
     -e "s|<ProjectReference Include=\"[./]*src/[^\"]*(HotStuff\.\w+)\.csproj\"|<PackageReference Include=\"\1\" VersionOverride=\"$version\"|" \
     "$source"/{samples,tests}/*/*.csproj "$source"/samples/Directory.Build.*
+  # Two tests call internal methods of the plugin that have changed.
+  find "$source/tests" \( -name ClusterTests.cs -o -name GrantTests.cs \) -exec sed -i -E \
+    -e 's/StoreClient\.Of\(SystemOf\(survivor\)\)\.Request\((EventOperation\.Lease), /new WireWriter().Number((long)\1).Text("bank").Text(/' \
+    -e 's/(StoreClient\.Of\(system\))\.Validate\(\)/_ = \1.Client/' {} +
   [ -d "$plugin" ] || return 0
   # These tests use the plugin's internals, which it shows to another assembly name. One internal property was renamed.
   sed -i 's|</Project>|<PropertyGroup><AssemblyName>HotStuff.PublicApi.Tests</AssemblyName></PropertyGroup>&|' "$plugin"/*.csproj

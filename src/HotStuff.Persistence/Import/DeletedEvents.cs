@@ -38,11 +38,12 @@ internal sealed class DeletedEvents(PluginReader source, ImportOptions options)
         // Deleting the journal's last events leaves no gap, so without a list of ids, any deletion is a sign.
         var sign = _lastOffset > _written ? $"has reached the offset {_lastOffset}, but the known ids have written only {_written} events"
             : _deleted > 0 && !hasNamedIds ? "has deleted events, and no persistence ids were given"
+            : options.SnapshotStore is not null && !hasNamedIds ? "cannot list ids that have only snapshots, and none were given"
             : null;
         if (sign is null || options.PersistenceIdsAreComplete || source.ListsAllIds)
             return;
         throw new InvalidDataException(
-            $"{options.Journal} {sign}. An id whose events are all deleted would lose its snapshots. Take the ids from the database, "
+            $"{options.Journal} {sign}. An id without events would lose its snapshots. Take the ids from the database, "
             + $"and pass them as {nameof(options.PersistenceIds)}. If none is missing, set {nameof(options.PersistenceIdsAreComplete)}");
     }
 

@@ -14,7 +14,7 @@ public static class HotStuffImport
     /// <param name="options">Names the old plugins.</param>
     /// <param name="cancellationToken">Interrupts the import.</param>
     /// <exception cref="InvalidDataException">
-    /// The sides differ, the chain cannot store some data, a tag or offset is wrong, ids may be missing, or no snapshot replaces
+    /// The sides differ, the chain cannot store some data, an id, tag or offset is wrong, ids may be missing, or no snapshot replaces
     /// deleted events.
     /// </exception>
     public static Task<ImportResult> RunAsync(ActorSystem system, ImportOptions options, CancellationToken cancellationToken = default)

@@ -6,8 +6,6 @@ namespace HotStuff.Persistence;
 /// <remarks>An import can begin whenever a space is empty. So each request is checked until the space was seen with data.</remarks>
 internal sealed class ImportGuard(StoreClient store, bool isDisabled)
 {
-    public const string Setting = "ignore-unfinished-import";
-
     private const int MaxEarlyIds = 100_000;
 
     // The ids that were recovered while an import could still begin, with the mark's version at that time.
@@ -28,8 +26,7 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
         {
             throw new StoreException(
                 EventStatus.Conflict,
-                $"the import into the space {store.Space} has not finished; run it until it succeeds, or use another space. "
-                + $"If the import was a mistake, set {StoreSettings.Section}.{Setting} = on to run on the data that the space has");
+                $"the import into the space {store.Space} has not finished; run it until it succeeds, or use another space");
         }
 
         Volatile.Write(ref _version, mark.Version);

@@ -16,24 +16,24 @@ internal sealed class ImportMark(StoreClient store)
             return;
         // All attempts of one import share the holder. The replicas remember its release, so a delayed command cannot set the mark again.
         var holder = FormattableString.Invariant($"import-{free.Version}");
-        await store.SubmitAsync(store.Request(EventOperation.Acquire, Name).Text(holder).Number(0).Number(0), cancellation);
+        await store.SubmitAsync(StoreClient.Request(EventOperation.Acquire, Name).Text(holder).Number(0).Number(0), cancellation);
     }
 
     public async Task ClearAsync(CancellationToken cancellation)
     {
         if (await ReadAsync(cancellation) is { Holder: not "" and var holder })
-            await store.SubmitAsync(store.Request(EventOperation.Release, Name).Text(holder), cancellation);
+            await store.SubmitAsync(StoreClient.Request(EventOperation.Release, Name).Text(holder), cancellation);
     }
 
     public async Task<LeaseState> ReadAsync(CancellationToken cancellation) =>
-        LeaseState.Read((await store.ReadAsync(store.Request(EventOperation.Lease, Name), cancellation)).Response);
+        LeaseState.Read((await store.ReadAsync(StoreClient.Request(EventOperation.Lease, Name), cancellation)).Response);
 
     private async Task<bool> AcceptsImportAsync(CancellationToken cancellation)
     {
         try
         {
             // Raising a number to 0 changes nothing.
-            await store.SubmitAsync(store.Request(EventOperation.ImportHighest, "").Number(0), cancellation);
+            await store.SubmitAsync(StoreClient.Request(EventOperation.ImportHighest, "").Number(0), cancellation);
             return true;
         }
         catch (StoreException rejection) when (rejection.Status is EventStatus.Conflict or EventStatus.Malformed)

@@ -19,13 +19,13 @@ public sealed class ImportOptions
 
     /// <summary>
     /// Persistence ids in addition to those that the read journal lists. Most read journals omit an id whose events are all deleted, or
-    /// that has only snapshots, and Akka has no other way to find it. Duplicates and unused ids do no harm.
+    /// that has only snapshots, and Akka has no other way to find it. An id that the source does not know fails the import.
     /// </summary>
     public required IEnumerable<string> PersistenceIds { get; init; }
 
     /// <summary>
-    /// Confirms that no id is missing. Otherwise the import fails if the old journal's offsets have gaps that the known ids do not explain,
-    /// or if events were deleted and <see cref="PersistenceIds"/> is empty.
+    /// Confirms that the ids come from the database. Otherwise the import fails if the old journal's offsets have gaps that the known ids
+    /// do not explain, or if <see cref="PersistenceIds"/> is empty although events were deleted or there is a snapshot store.
     /// </summary>
     public bool PersistenceIdsAreComplete { get; init; }
 

@@ -28,8 +28,9 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     {
         var hasNamedIds = _ids.Count > 0;
         await _source.StartAsync();
-        await foreach (var id in _source.IdsAsync())
-            _ids.Add(id);
+        var listed = await _source.IdsAsync().ToListAsync(cancellation);
+        await Parallel.ForEachAsync(_ids.Except(listed, StringComparer.Ordinal), Parallelism, async (id, _) => await RequireKnownAsync(id));
+        _ids.UnionWith(listed);
         if (_ids.Count == 0 && !await SourceEventsAsync().AnyAsync(cancellation))
             throw new InvalidDataException($"{options.Journal} has no events, and no persistence ids were given; check its settings");
         if (!await _writer.IsUnfinishedAsync())
@@ -65,10 +66,24 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     private IAsyncEnumerable<StoredItem> SourceEventsAsync() =>
         options.ReadJournal is null ? _ids.ToAsyncEnumerable().SelectMany(id => _source.ReplayAsync(id)) : Queries.EventsAsync();
 
+    private async Task<bool> IsInSourceAsync(string id) =>
+        await _source.HighestAsync(id) > 0 || await _source.SnapshotsAsync(id).AnyAsync(cancellation);
+
+    /// <summary>The ids come from the database, so an unknown one is a damaged name, whose actor would be lost.</summary>
+    private async Task RequireKnownAsync(string id)
+    {
+        if (!await IsInSourceAsync(id))
+        {
+            throw new InvalidDataException(
+                $"the source has no event and no snapshot of the persistence id \"{id}\". Pass the ids exactly as the database has them, "
+                + "without headers, quotes or padding, and name the snapshot store that the application used");
+        }
+    }
+
     /// <summary>The replicas accept an import into a space whose application saves only snapshots, and the mark would stop it.</summary>
     private async Task RequireFromSourceAsync(string id)
     {
-        if (await _source.HighestAsync(id) == 0 && !await _source.SnapshotsAsync(id).AnyAsync(cancellation))
+        if (!await IsInSourceAsync(id))
             throw ImportComparison.Difference("persistence ids", "no more", $"\"{id}\"");
         await _comparison.MissingAsync("snapshots", _source.SnapshotsAsync(id), _chain.SnapshotsAsync(id)).AnyAsync(cancellation);
     }
@@ -131,7 +146,9 @@ internal sealed class ImportRun(ActorSystem application, ActorSystem raw, Import
     private async Task<ProjectionOffset> TranslateAsync(ProjectionOffset old, long end)
     {
         var next = await _source.QueryAsync(old.Tag, old.Offset).FirstOrDefaultAsync(cancellation);
-        var offset = Offset.Sequence(SourceQueries.IsStart(old.Offset) ? 0 : next is null ? end : await _chain.OffsetOfAsync(next) - 1);
+        var offset = SourceQueries.IsStart(old.Offset) ? Offset.Sequence(0)
+            : next is null ? StoredOffsets.Of(end, _writer.History)
+            : Offset.Sequence(await _chain.OffsetOfAsync(next) - 1);
         var subject = old.Tag is null ? $"events after offset {old.Offset}" : $"events tagged \"{old.Tag}\" after offset {old.Offset}";
         var step = new ImportStep(options.Progress, $"comparing {subject}");
         await _comparison.RequireSameAsync(subject, Query(_source, old.Offset), Query(_chain, offset), step);

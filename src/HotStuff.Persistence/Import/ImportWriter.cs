@@ -28,6 +28,8 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
 
     public async Task<long> EndAsync() => (await new IndexReader(_store, EventIndex.All, "").EndAsync(cancellation)).Position;
 
+    public long History => _store.History;
+
     public async Task<bool> IsUnfinishedAsync() => (await new ImportMark(_store).ReadAsync(cancellation)).Holder.Length > 0;
 
     /// <summary>A space with data is marked only before a write, so that a mistaken import does not stop its application.</summary>
@@ -44,7 +46,7 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
     {
         await foreach (var (batch, count) in BatchesAsync(events))
         {
-            var command = _store.Request(EventOperation.Import, "").Number(offset);
+            var command = StoreClient.Request(EventOperation.Import, "").Number(offset);
             if (!await TryWriteAsync(timeout => _store.SubmitAsync(command, batch.Memory, isKept: false, timeout)))
                 return false;
             offset += count;
@@ -55,7 +57,7 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
     }
 
     public Task<bool> TryRaiseHighestAsync(string id, long highest) => StoreClient.IsValidId(id)
-        ? TryWriteAsync(timeout => _store.SubmitAsync(_store.Request(EventOperation.ImportHighest, id).Number(highest), timeout))
+        ? TryWriteAsync(timeout => _store.SubmitAsync(StoreClient.Request(EventOperation.ImportHighest, id).Number(highest), timeout))
         : throw new InvalidDataException($"the persistence id \"{id}\" is not valid text of at most {EventLimits.NameBytes} bytes");
 
     public async Task SaveAsync(StoredItem snapshot)

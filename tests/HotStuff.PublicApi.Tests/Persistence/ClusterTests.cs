@@ -60,8 +60,8 @@ public sealed class ClusterTests
             await DepositAsync(13, 14);
             await TotalReachesAsync(8 * 14);
             Assert.NotEqual(0, Hiding.Lies);
-            var resolverLease = StoreClient.Of(SystemOf(survivor)).Request(EventOperation.Lease, "bank-akka-sbr");
-            Assert.True(StoreClient.Open((await chain.Client.ReadAsync(resolverLease.Memory)).Result).HasMore);
+            var resolverLease = StoreClient.InSpace("bank", StoreClient.Request(EventOperation.Lease, "bank-akka-sbr"));
+            Assert.True(StoreClient.Open((await chain.Client.ReadAsync(resolverLease)).Result).HasMore);
         }
         finally
         {

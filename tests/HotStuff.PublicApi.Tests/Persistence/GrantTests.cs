@@ -29,7 +29,7 @@ public sealed class GrantTests
         using var inbox = Inbox.Create(system);
         system.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
 
-        StoreClient.Of(system).Validate();
+        _ = StoreClient.Of(system).Client;
 
         Assert.Contains("the grant expires on", $"{await inbox.ReceiveAsync(Eventually.Deadline)}", StringComparison.Ordinal);
     }

@@ -142,28 +142,27 @@ public sealed class RaceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("all", "tag", 1, "1 3")]
-    [InlineData("all", "tag", 2, null)]
-    [InlineData("all", "events", 2, null)]
-    [InlineData(null, "tag", 2, "1 3")]
-    [InlineData(null, "events", 2, "1 3")]
-    [InlineData(null, "id", 2, null)]
-    [InlineData("none", "id", 2, "1 3")]
+    [InlineData("tag", 1, "1 3")]
+    [InlineData("tag", 2, null)]
+    [InlineData("tag", 3, null)]
+    [InlineData("events", 2, null)]
+    [InlineData("events", 3, null)]
+    [InlineData("id", 2, null)]
+    [InlineData("id", 3, null)]
     [Trait("Run", "long")]
-    public async Task A_current_query_fails_only_if_it_is_checked_and_a_deletion_overtakes_it(string? check, string kind, int deleted, string? expected)
+    public async Task A_current_query_fails_only_if_a_deletion_overtakes_it(string kind, int deleted, string? expected)
     {
-        await using var app = new App(_link, check is null ? "" : $"{HotStuffReadJournal.Identifier}.deletion-check = {check}");
         var (entity, numbers) = (await _other.RecoverAsync("a"), (string?)null);
         await entity.PersistAsync(new Tagged(new byte[300_000], ["t"]), new Tagged("x", [deleted == 2 ? "t" : "u"]), new Tagged("x", ["t"]));
         _link.Interrupt(EventOperation.Page, () => entity.RunAsync(actor => actor.DeleteMessages(deleted)));
         var query = kind switch
         {
-            "id" => app.Queries.CurrentEventsByPersistenceId("a", 1, 3),
-            "tag" => app.Queries.CurrentEventsByTag("t", null),
-            _ => app.Queries.CurrentAllEvents(null),
+            "id" => _app.Queries.CurrentEventsByPersistenceId("a", 1, 3),
+            "tag" => _app.Queries.CurrentEventsByTag("t", null),
+            _ => _app.Queries.CurrentAllEvents(null),
         };
 
-        var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await app.AllAsync(query.Select(one => one.SequenceNr))));
+        var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await _app.AllAsync(query.Select(one => one.SequenceNr))));
 
         Assert.Contains(expected ?? "events of a were deleted", failure?.Message ?? numbers);
     }
@@ -179,6 +178,22 @@ public sealed class RaceTests : IAsyncLifetime
         foreach (var source in sources)
             Assert.Contains("offset 2 is beyond the last offset 1", (await Assert.ThrowsAnyAsync<Exception>(() => _app.AllAsync(source))).Message);
         Assert.Empty(await _app.AllAsync(queries.CurrentAllEvents(Offset.Sequence(1))));
+    }
+
+    [Fact]
+    public async Task An_offset_from_before_a_restore_does_not_continue_in_the_new_history()
+    {
+        await (await _app.RecoverAsync("a")).PersistAsync(new Tagged("first", ["t"]), new Tagged("second", ["t"]));
+        var old = (await _app.AllAsync(_app.Queries.CurrentAllEvents(null)))[0].Offset;
+
+        _link.History = 70_000;
+        var current = (await _app.AllAsync(_app.Queries.CurrentAllEvents(Offset.Sequence(0))))[0].Offset;
+        foreach (var query in new[] { _app.Queries.CurrentAllEvents(old), _app.Queries.EventsByTag("t", old).Take(1) })
+            Assert.EndsWith($"continue with {current}", (await Assert.ThrowsAsync<InvalidOperationException>(() => _app.AllAsync(query))).Message);
+        Assert.Equal("second", Assert.Single(await _app.AllAsync(_app.Queries.CurrentEventsByTag("t", current))).Event);
+
+        _link.History = 90_000;
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _app.AllAsync(_app.Queries.CurrentAllEvents(current)));
     }
 
     [Fact]

@@ -1,11 +1,14 @@
+using Akka.Configuration;
 using Akka.Coordination;
-using Akka.Event;
+using Akka.Delivery;
 using Akka.Hosting;
 using Akka.Serialization;
+using Google.Protobuf.WellKnownTypes;
 using HotStuff.Client;
 using HotStuff.StateMachine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Type = System.Type;
 
 namespace HotStuff.Persistence.Tests;
 
@@ -31,19 +34,83 @@ public sealed class SettingsTests
         Assert.Equal(readable, string.Concat(_chain.Requests.Where(one => one.Bytes.Span.IndexOf("Left"u8) >= 0).Select(one => one.Operation)));
     }
 
+    [Fact]
+    public async Task The_serializer_applies_to_the_types_that_Akka_has_bound_but_not_to_those_of_the_application()
+    {
+        await using var app = new App(_chain, $$"""
+            {{Secret}}
+            akka.actor { provider = remote, serialization-bindings { "Google.Protobuf.WellKnownTypes.Api, Google.Protobuf" = proto } }
+            akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
+            akka.persistence { journal.hotstuff.serializer = secret, snapshot-store.hotstuff.serializer = secret }
+            """);
+        object[] values = ["salary"u8.ToArray(), "salary", new StringValue { Value = "salary" }, 7, 8L];
+        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync([.. values, new Api { Name = "bound" }]));
+
+        foreach (var (number, value) in values.Index())
+        {
+            Assert.True(await app.SaveAsync($"{number}", 0, day: 1, value));
+            Assert.Equal(value, (await app.RecoverAsync($"{number}")).Snapshot);
+        }
+
+        Assert.Equal(values, (await app.RecoverAsync("a")).Events[..^1]);
+        Assert.DoesNotContain(_chain.Requests, one => one.Bytes.Span.IndexOf("salary"u8) >= 0);
+        Assert.Contains(_chain.Requests, one => one.Bytes.Span.IndexOf("bound"u8) >= 0);
+    }
+
     [Theory]
-    [InlineData("journal.hotstuff.serializer = typo", "serializer is 'typo'")]
+    [InlineData("", "rejected: the plugin's serializer cannot reach")]
+    [InlineData("""akka.actor.serialization-bindings { "HotStuff.Persistence.Tests.Pair, HotStuff.PublicApi.Tests" = secret }""", "ok")]
+    public async Task Data_inside_Akkas_own_events_needs_a_binding_to_the_serializer(string binding, string outcome)
+    {
+        await using var app = new App(_chain, ConfigurationFactory.ParseString($"{Secret}\n{binding}\nakka.persistence.journal.hotstuff.serializer = secret")
+            .WithFallback(ConfigurationFactory.FromResource<Akka.Cluster.Cluster>("Akka.Cluster.Configuration.Cluster.conf")));
+
+        var sent = new DurableProducerQueue.MessageSent<Pair>(1, new Pair(1, 2), false, "", 0);
+
+        Assert.StartsWith(outcome, await (await app.RecoverAsync("a")).PersistAsync(sent));
+        Assert.DoesNotContain(_chain.Requests, one => one.Bytes.Span.IndexOf("Left"u8) >= 0);
+    }
+
+    [Fact]
+    public async Task Nothing_is_stored_with_a_misspelled_serializer()
+    {
+        await using var app = new App(_chain, "akka.persistence { journal.hotstuff.serializer = typo, snapshot-store.hotstuff.serializer = typo }");
+
+        Assert.Contains("serializer is 'typo'", await (await app.RecoverAsync("a")).PersistAsync("event"));
+        Assert.False(await app.SaveAsync("a", 0, day: 1, "state"));
+    }
+
+    [Theory]
     [InlineData("hotstuff.serializer = json", "akka.persistence.hotstuff.serializer is not a setting")]
     [InlineData("journal.hotstuff.serialiser = json", "serialiser, which is not a setting")]
     [InlineData("snapshot-store.hotstuff.spaec = other", "spaec, which is not a setting")]
     [InlineData("journal.hotstuff.genesis-file = other.json", "HotStuffClientSetup")]
-    public async Task A_setting_without_effect_gets_a_warning_and_the_application_runs(string setting, string reason)
+    public async Task A_setting_without_effect_fails_each_recovery(string setting, string reason)
     {
-        await using var app = new App(_chain, $"akka {{ loglevel = WARNING, stdout-loglevel = OFF }}\nakka.persistence.{setting}");
-        var warning = app.System.ActorOf(Props.Empty).Ask<Warning>(asker => app.System.EventStream.Subscribe(asker, typeof(Warning)), Eventually.Deadline, default);
+        await using var app = new App(_chain, $"akka.persistence.{setting}");
 
-        Assert.Equal("ok", await (await app.RecoverAsync("a")).PersistAsync("event"));
-        Assert.Contains(reason, $"{(await warning).Message}");
+        Assert.Contains(reason, (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("a"))).Message);
+    }
+
+    [Fact]
+    public async Task A_query_fails_for_an_unknown_key_of_its_journal()
+    {
+        await using var app = new App(_chain, "akka.persistence.journal.hotstuff.spaec = other");
+
+        await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentAllEvents(null)));
+    }
+
+    [Theory]
+    [InlineData("persistence.journal.hotstuff.serializer")]
+    [InlineData("persistence.snapshot-store.hotstuff.serializer")]
+    [InlineData("persistence.hotstuff.typo")]
+    [InlineData("persistence.query.journal.hotstuff.typo")]
+    [InlineData("coordination.lease.hotstuff.typo")]
+    public async Task A_misspelled_key_or_serializer_stops_the_host(string key)
+    {
+        var start = StartAsync(akka => akka.AddHocon($"akka.{key} = typo", HoconAddMode.Prepend).WithHotStuffPersistence());
+
+        Assert.Contains("typo", (await Assert.ThrowsAsync<ConfigurationException>(() => start)).Message);
     }
 
     [Fact]
@@ -109,7 +176,7 @@ public sealed class SettingsTests
     {
         string[] keys = ["akka.persistence.journal.hotstuff.serializer", "akka.persistence.snapshot-store.hotstuff.serializer"];
         using var host = await StartAsync(akka =>
-            akka.AddHocon($"{keys[0]} = secret\n{keys[1]} = secret", HoconAddMode.Prepend).WithHotStuffPersistence());
+            akka.AddHocon($"{Secret}\n{keys[0]} = secret\n{keys[1]} = secret", HoconAddMode.Prepend).WithHotStuffPersistence());
 
         Assert.All(keys, key => Assert.Equal("secret", host.Services.GetRequiredService<ActorSystem>().Settings.Config.GetString(key)));
         await host.StopAsync();

@@ -1,14 +1,13 @@
 using Akka.Configuration;
-using Akka.Coordination;
 using HotStuff.Client;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Persistence.Tests;
 
-/// <summary>Version 0.3.0 has stored everything in the shared space, whatever the sections of the plugins said.</summary>
+/// <summary>The application has stored everything in the space of the shared section, and a plugin now names another.</summary>
 public sealed class SharedSpaceTests : IAsyncLifetime
 {
-    private const string Confirmed = "akka.persistence.hotstuff.ignore-shared-space = on";
+    private const string LeftBehind = "akka.persistence.hotstuff.space = unused";
 
     private readonly InMemoryClient _chain = new(new EventStore());
 
@@ -16,22 +15,22 @@ public sealed class SharedSpaceTests : IAsyncLifetime
     {
         await using var old = new App(_chain);
         await (await old.RecoverAsync("a")).PersistAsync("event");
-        Assert.True(await old.SaveAsync("a", 1, day: 1, "state") && await old.Lease("old").Acquire());
+        Assert.True(await old.SaveAsync("a", 1, day: 1, "state"));
     }
 
     public Task DisposeAsync() => _chain.DisposeAsync().AsTask();
 
     [Fact]
-    public async Task The_default_journal_does_not_start_empty_until_that_is_confirmed()
+    public async Task The_default_journal_does_not_start_empty_until_the_shared_section_names_another_space()
     {
         const string Own = "akka.persistence.journal.hotstuff.space = own";
-        await using App app = new(_chain, Own), confirmed = new(_chain, $"{Own}\n{Confirmed}");
+        await using App app = new(_chain, Own), confirmed = new(_chain, $"{Own}\n{LeftBehind}");
 
-        Assert.Contains("ignore-shared-space", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("new"))).Message);
+        Assert.Contains("an unused name", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("new"))).Message);
         await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentAllEvents(null)));
         Assert.Equal("ok", await (await confirmed.RecoverAsync("new")).PersistAsync("event"));
 
-        // Like an application that has run with 0.4.0, it now needs the setting only for ids of the shared space.
+        // With data of its own, it fails only for ids of the shared space.
         Assert.Empty((await app.RecoverAsync("newer")).Events);
         Assert.Contains("events of a", (await Assert.ThrowsAsync<ConfigurationException>(() => app.RecoverAsync("a"))).Message);
         await Assert.ThrowsAsync<ConfigurationException>(() => app.AllAsync(app.Queries.CurrentEventsByPersistenceId("a", 0, 9)));
@@ -67,14 +66,14 @@ public sealed class SharedSpaceTests : IAsyncLifetime
         {
             (await HotStuffProcess.RunAsync(
                 Eventually.Deadline, "up", "--dir", chain, "--machine", "events", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}")).Succeeded();
-            await using App app = App.Of(shared, settings), confirmed = App.Of(shared, $"{settings}\n{Confirmed}");
+            await using App app = App.Of(shared, settings), confirmed = App.Of(folder.File("none.json"), settings);
             var failure = await Assert.ThrowsAnyAsync<Exception>(() => app.RecoverAsync("a"));
             await (await confirmed.RecoverAsync("a")).PersistAsync("event");
 
             Assert.Equal(["event"], (await app.RecoverAsync("a")).Events);
             Assert.Empty((await app.RecoverAsync("new")).Events);
             Assert.True(await app.Lease("one").Acquire());
-            Assert.Contains("ignore-shared-space", failure.Message);
+            Assert.Contains("could not check", failure.Message);
         }
         finally
         {
@@ -97,15 +96,5 @@ public sealed class SharedSpaceTests : IAsyncLifetime
 
         Task<object> ReplayAsync(string id) => Akka.Persistence.Persistence.Instance.Apply(app.System).JournalFor("second")
             .Ask<object>(asker => new ReplayMessages(1, 9, 9, id, asker), Eventually.Deadline, default);
-    }
-
-    [Fact]
-    public async Task A_lease_of_an_old_node_is_not_taken_again_in_another_space()
-    {
-        const string Own = "akka.coordination.lease.hotstuff.space = own";
-        await using App app = new(_chain, Own), confirmed = new(_chain, $"{Own}\n{Confirmed}");
-
-        Assert.Contains("ignore-shared-space", (await Assert.ThrowsAsync<LeaseException>(() => app.Lease("new").Acquire())).Message);
-        Assert.True(await confirmed.Lease("new").Acquire());
     }
 }

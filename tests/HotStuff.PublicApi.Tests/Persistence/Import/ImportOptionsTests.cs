@@ -56,6 +56,28 @@ public sealed class ImportOptionsTests : IAsyncLifetime
         Assert.Equal(0, _link.Count(EventOperation.Import));
     }
 
+    [Theory]
+    [InlineData(" b")]
+    [InlineData("\"b\"")]
+    [InlineData("")]
+    public async Task An_id_that_the_source_does_not_know_is_refused_before_anything_is_written(string damaged)
+    {
+        await _old.SaveAsync("b", 0, day: 1, "state");
+
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([], [], ids: ["a", damaged]));
+
+        Assert.Contains($"persistence id \"{damaged}\"", failure.Message);
+        Assert.DoesNotContain(_link.Requests, one => one.Operation >= EventOperation.Append);
+    }
+
+    [Fact]
+    public async Task An_empty_list_of_ids_does_not_lose_an_actor_that_has_only_snapshots()
+    {
+        await _old.SaveAsync("b", 0, day: 1, "state");
+
+        Assert.Contains("only snapshots", (await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync([], [], ids: []))).Message);
+    }
+
     [Fact]
     public async Task A_tag_whose_query_has_another_order_is_an_error() =>
         Assert.Contains("another order", (await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync(["reversed"], []))).Message);
@@ -122,10 +144,8 @@ public sealed class ImportOptionsTests : IAsyncLifetime
             await early.RunAsync(actor => actor.DeleteMessages(long.MaxValue)),
             await early.PersistAsync("event"),
         ];
-        Assert.All(outcomes, outcome => Assert.Matches("has not finished.*ignore-unfinished-import = on", outcome));
+        Assert.All(outcomes, outcome => Assert.Contains("has not finished", outcome));
         Assert.Equal(PersistenceHealthStatus.Unhealthy, await _app.HealthAsync());
-        await using var ignoring = new App(_link, "akka.persistence.hotstuff.ignore-unfinished-import = on");
-        Assert.Empty((await ignoring.RecoverAsync("new")).Events);
 
         await ImportAsync([], []);
         // A delayed copy of the mark has no effect.
@@ -228,13 +248,14 @@ public sealed class ImportOptionsTests : IAsyncLifetime
 
     private bool IsReadable(EventOperation operation) => _link.Requests.Any(one => one.Operation == operation && one.Bytes.Span.IndexOf("Left"u8) >= 0);
 
-    private Task<ImportResult> ImportAsync(string[] tags, ProjectionOffset[] offsets, string target = "hotstuff", string? allowed = null) =>
-        HotStuffImport.RunAsync(_app.System, new ImportOptions
+    private async Task<ImportResult> ImportAsync(
+        string[] tags, ProjectionOffset[] offsets, string target = "hotstuff", string? allowed = null, string[]? ids = null) =>
+        await HotStuffImport.RunAsync(_app.System, new ImportOptions
         {
             Journal = "old-journal",
             SnapshotStore = "old-snapshots",
             ReadJournal = "tagless",
-            PersistenceIds = ["b"],
+            PersistenceIds = ids ?? [.. await _old.AllAsync(_old.Queries.CurrentPersistenceIds())],
             Tags = tags,
             AllowMissingSnapshot = id => id == allowed,
             Offsets = offsets,

@@ -42,6 +42,8 @@ public sealed class ImportTests : IAsyncLifetime
         // Among them are offsets of deleted events, and of events without the tag.
         ProjectionOffset[] offsets = [new(null, Offset.NoOffset()), new(null, Offset.Sequence(7)), new("red", Offset.Sequence(1)), new("red", Offset.Sequence(3)), new("none", Offset.NoOffset())];
         var progress = new List<string>();
+        // The translated offsets must belong to the chain's current history.
+        _chain.History = 70_000;
 
         var result = await ImportAsync(app, offsets: offsets, progress: one => progress.Add($"{one}"));
 
@@ -198,21 +200,23 @@ public sealed class ImportTests : IAsyncLifetime
         Assert.Contains("number 1 of \"b/ü\" cannot be stored: a tag has 513 bytes", await FailureAsync(app));
     }
 
-    private static Task<ImportResult> ImportAsync(
+    private Task<ImportResult> ImportAsync(
         App app, string? snapshots = Database.SnapshotStore, string? queries = Database.ReadJournal, ProjectionOffset[]? offsets = null, Action<ImportProgress>? progress = null) =>
         HotStuffImport.RunAsync(app.System, new ImportOptions
         {
             Journal = Database.Journal,
             SnapshotStore = snapshots,
             ReadJournal = queries,
-            PersistenceIds = queries is null ? Ids : Ids[2..],
+            PersistenceIds = queries is null ? Ids
+                : snapshots is null ? ["emptied"]
+                : new Database(Connection("old.db"), IsSqlite: true).PersistenceIds(),
             Tags = [],
             AllowMissingSnapshot = id => id == "unused",
             Offsets = offsets ?? [],
             Progress = progress,
         }).Soon();
 
-    private static async Task<string> FailureAsync(App app, Action<ImportProgress>? progress = null) =>
+    private async Task<string> FailureAsync(App app, Action<ImportProgress>? progress = null) =>
         (await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync(app, progress: progress))).Message;
 
     private static Task<string[]> RecoveriesAsync(App app) => Task.WhenAll(Ids.Select(async id =>
