@@ -47,6 +47,24 @@ public sealed class SettlementReportTests
         }
     }
 
+    [Fact]
+    public async Task The_database_gets_no_text_or_time_that_PostgreSQL_rejects()
+    {
+        await using var connection = new SqliteConnection("Data Source=:memory:");
+        await connection.OpenAsync();
+        await using var db = new ReportDb(new DbContextOptionsBuilder<ReportDb>().UseSqlite(connection).Options);
+        await db.Database.EnsureCreatedAsync();
+        var noon = new DateTimeOffset(2027, 1, 4, 12, 0, 0, TimeSpan.FromHours(1));
+        var entry = db.Entry(new Payment(Guid.Empty, noon, "al\0pha", "beta", 1));
+        entry.Property("RowKey").CurrentValue = "key";
+        entry.State = EntityState.Added;
+
+        await db.SaveChangesAsync();
+
+        var stored = await db.Payments.AsNoTracking().SingleAsync();
+        Assert.Equal(("al\uFFFDpha", noon, TimeSpan.Zero), (stored.Payer, stored.Time, stored.Time.Offset));
+    }
+
     private static async Task<(InMemoryClient Chain, HashSet<Payment> Payments)> PayAsync(int count)
     {
         var chain = new InMemoryClient(new Settlement.Ledger()) { Version = 3 };
