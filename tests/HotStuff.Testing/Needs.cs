@@ -30,6 +30,9 @@ public enum Needs
     /// <summary>mkfs.ext4, and the right to mount its image.</summary>
     DiskImage,
 
+    /// <summary>mkfs.btrfs, and the right to mount its image.</summary>
+    Btrfs,
+
     /// <summary>The package softhsm2.</summary>
     SoftHsm,
 

@@ -53,7 +53,8 @@ internal static class Platform
         Needs.Ecdsa when !CanCreateEcdsaKey() => "needs to create ECDSA keys",
         Needs.ImmediateDeletion when !DeletesImmediately() => "needs a file system that deletes open files immediately",
         Needs.Mount when !CanMount("-t", "tmpfs", "tmpfs") => "needs root on Linux, to mount a tmpfs",
-        Needs.DiskImage when !CanMountImage() => "needs mkfs.ext4 and root on Linux, to mount a disk image",
+        Needs.DiskImage when !CanMountImage("ext4") => "needs mkfs.ext4 and root on Linux, to mount a disk image",
+        Needs.Btrfs when !CanMountImage("btrfs") => "needs mkfs.btrfs and root on Linux: apt-get install btrfs-progs",
         Needs.ImitatedHsm when !OperatingSystem.IsLinux() || !File.Exists("/usr/bin/cc") => "needs a C compiler on Linux",
         Needs.SoftHsm or Needs.ImitatedHsm when SoftHsm.Module is null => "needs SoftHSM: apt-get install softhsm2",
         _ => null,
@@ -102,12 +103,12 @@ internal static class Platform
             && SystemProgram.Run("umount", "-l", directory.Path) == 0;
     }
 
-    private static bool CanMountImage()
+    private static bool CanMountImage(string type)
     {
         using var directory = new TemporaryDirectory();
         var file = directory.File("disk");
         using (var image = File.Create(file))
-            image.SetLength(16 * 1024 * 1024);
-        return SystemProgram.Run("mkfs.ext4", "-q", "-F", file) == 0 && CanMount("-o", "loop", file);
+            image.SetLength(128 * 1024 * 1024);
+        return SystemProgram.Run($"mkfs.{type}", "-q", file) == 0 && CanMount("-o", "loop", file);
     }
 }

@@ -23,7 +23,9 @@ internal sealed class HangFiles(string directory, IStateMachine machine, ILoggin
 
     /// <summary>What a process that has ended left in that file; null after a clean stop.</summary>
     public static RunningRequest? ReadRunning(string file) =>
-        new FileInfo(file) is { Exists: true, Length: RunningRequest.Bytes } ? new RunningRequest(File.ReadAllBytes(file)) : null;
+        new FileInfo(file) is { Exists: true, Length: RunningRequest.Bytes or MappedFile.OwnBlocksLength }
+            ? new RunningRequest(File.ReadAllBytes(file))
+            : null;
 
     /// <summary>Reports how the last process ended, and makes a guard use the files. The node must have locked the directory.</summary>
     public void Attach(RequestGuard guard, OwnerNames names, TimeProvider time)
@@ -40,7 +42,7 @@ internal sealed class HangFiles(string directory, IStateMachine machine, ILoggin
                     bans.Add(mark);
             }
 
-            var file = MappedFile.Create(_runningFile, RunningRequest.Bytes);
+            var file = MappedFile.Create(_runningFile, MappedFile.OwnBlocksLength);
             _mapped = (file, guard.Running = new RunningRequest(file.Memory) { Program = _program });
         });
         foreach (var read in bans.Banned)
