@@ -44,15 +44,22 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     public long Bytes => _sizes.Total;
 
-    // After a failed compaction the files remain, so report no backlog. The next write batch reports the failure.
-    public double Backlog => Property("rocksdb.background-errors") > 0
-        ? 0
-        : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MaxFiles - UsualFiles);
+    public double Backlog => BacklogOf(Property);
 
     public IDatabaseNotes Notes => new NoteFiles(_disk, name);
 
     // A closed handle would crash the process.
     private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
+
+    /// <summary>Derives the backlog from RocksDB's properties.</summary>
+    /// <remarks>
+    /// If an error has stopped the compactions, the files remain, so there is no backlog to wait for, and the next write batch reports the
+    /// error. The count of errors alone does not tell, because it stays when RocksDB recovers.
+    /// </remarks>
+    public static double BacklogOf(Func<string, long> property) =>
+        property("rocksdb.background-errors") > 0 && property("rocksdb.num-running-compactions") == 0
+            ? 0
+            : Math.Max(0, property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MaxFiles - UsualFiles);
 
     /// <summary>Removes the batch files that a crash has left. Call it before the database is opened for writing.</summary>
     public static void RemoveBatchFiles(string directory)
