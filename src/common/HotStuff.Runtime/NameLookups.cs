@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace HotStuff;
 
-/// <summary>Looks up host names, and uses a name's last answer while the name server is slow or fails. Thread-safe.</summary>
+/// <summary>Looks up host names, and uses a name's last answer while the name server is slow or unavailable. Thread-safe.</summary>
 /// <remarks>
 /// Every call starts a lookup or joins the one in flight, so a host that has moved is found. A lookup outlives its callers, because it may
 /// take longer than any of them waits: glibc asks its second name server only after 5 s.
@@ -19,7 +19,7 @@ internal sealed class NameLookups(Func<string, Task<IPAddress[]>> lookUp, TimePr
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Lookup> _latest = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <exception cref="SocketException">The lookup failed, and the name has no earlier answer.</exception>
+    /// <exception cref="SocketException">The name does not exist, or its first lookup failed.</exception>
     /// <exception cref="LookupPendingException">The caller canceled its wait for the name's first answer.</exception>
     public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation)
     {
@@ -56,7 +56,10 @@ internal sealed class NameLookups(Func<string, Task<IPAddress[]>> lookUp, TimePr
 
     private sealed record Lookup(Task<IPAddress[]> Answer, long Began, IPAddress[]? Earlier)
     {
-        public IPAddress[]? Known => Answer.IsCompletedSuccessfully ? Answer.Result : Earlier;
+        public IPAddress[]? Known => Answer.IsCompletedSuccessfully ? Answer.Result : IsDeleted ? null : Earlier;
+
+        private bool IsDeleted =>
+            Answer.Exception?.InnerException is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData };
     }
 }
 

@@ -45,6 +45,17 @@ public sealed class NameLookupsTests
         Assert.Equal(Old, await FailAsync());
     }
 
+    [Theory]
+    [InlineData(SocketError.HostNotFound)]
+    [InlineData(SocketError.NoData)]
+    public async Task A_deleted_name_loses_its_address(SocketError error)
+    {
+        await AnswerAsync(Old);
+
+        Assert.Equal(error, (await Assert.ThrowsAsync<SocketException>(() => FailAsync(error: error))).SocketErrorCode);
+        await Assert.ThrowsAsync<SocketException>(() => FailAsync());
+    }
+
     [Fact]
     public async Task Unknown_names_do_not_displace_a_known_one()
     {
@@ -82,10 +93,10 @@ public sealed class NameLookupsTests
         return resolving;
     }
 
-    private Task<IPAddress[]> FailAsync(string host = "a")
+    private Task<IPAddress[]> FailAsync(string host = "a", SocketError error = SocketError.TryAgain)
     {
         var resolving = ResolveAsync(host);
-        _asked[^1].SetException(new SocketException((int)SocketError.TryAgain));
+        _asked[^1].SetException(new SocketException((int)error));
         return resolving;
     }
 }
