@@ -14,9 +14,8 @@ internal static class Tracing
     public static Activity? Parent =>
         Source.HasListeners() && Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current : null;
 
-    /// <summary>Sets an attribute in our namespace, as OpenTelemetry requires, and under its released name without one.</summary>
-    public static Activity SetAttribute(this Activity span, string name, object? value) =>
-        span.SetTag($"hotstuff.{name}", value).SetTag(name, value);
+    /// <summary>Sets an attribute in our namespace, as OpenTelemetry requires.</summary>
+    public static Activity SetAttribute(this Activity span, string name, object? value) => span.SetTag($"hotstuff.{name}", value);
 
     /// <summary>Records how a request ended.</summary>
     public static Activity SetOutcome(this Activity span, string outcome, bool isError)

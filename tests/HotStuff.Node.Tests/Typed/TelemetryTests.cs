@@ -33,14 +33,14 @@ public sealed class TelemetryTests
 
         var byId = spans.ToDictionary(span => span.SpanId);
         var executions = spans.Where(span => span.OperationName == "execute Ring").ToList();
-        Assert.Equal(["r0", "r1", "r2"], executions.Select(span => (string?)span.GetTagItem("replica")).Distinct().Order());
-        Assert.Equal(["ok", "refused"], executions.Select(span => (string?)span.GetTagItem("outcome")).Distinct().Order());
+        Assert.Equal(["r0", "r1", "r2"], executions.Select(span => (string?)span.GetTagItem("hotstuff.replica")).Distinct().Order());
+        Assert.Equal(["ok", "refused"], executions.Select(span => (string?)span.GetTagItem("hotstuff.outcome")).Distinct().Order());
         Assert.Equal(executions.Count, spans.Count(span => span.OperationName == "order"));
         Assert.All(executions, execution =>
         {
-            Assert.Equal(execution.GetTagItem("replica"), execution.GetTagItem("hotstuff.replica"));
+            Assert.All(execution.TagObjects, tag => Assert.StartsWith("hotstuff.", tag.Key, StringComparison.Ordinal));
             var call = byId[execution.ParentSpanId];
-            Assert.Equal(("send Ring", execution.GetTagItem("outcome")), (call.OperationName, call.GetTagItem("outcome")));
+            Assert.Equal(("send Ring", execution.GetTagItem("hotstuff.outcome")), (call.OperationName, call.GetTagItem("hotstuff.outcome")));
             Assert.Equal("Microsoft.AspNetCore", byId[call.ParentSpanId].Source.Name);
         });
     }
@@ -60,7 +60,7 @@ public sealed class TelemetryTests
 
         Assert.Equal(
             ["read Takings ok  Unset", "query Takings ok  Unset", "send Ring refused Invalid Unset", "send Ring failed  Error"],
-            spans.Select(span => $"{span.OperationName} {span.GetTagItem("outcome")} {span.GetTagItem("code")} {span.Status}"));
+            spans.Select(span => $"{span.OperationName} {span.GetTagItem("hotstuff.outcome")} {span.GetTagItem("hotstuff.code")} {span.Status}"));
         Assert.Equal([null, null, null, "failed"], spans.Select(span => span.GetTagItem("error.type")));
         Assert.Equal([null, null, "Invalid", null], spans.Select(span => span.GetTagItem("hotstuff.code")));
     }

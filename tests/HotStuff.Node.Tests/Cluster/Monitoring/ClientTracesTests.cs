@@ -26,7 +26,7 @@ public sealed class ClientTracesTests : IDisposable
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
             ActivityStopped = span =>
             {
-                if (Equals(span.GetTagItem("client"), CommandTraces.NameOf(Client)))
+                if (Equals(span.GetTagItem("hotstuff.client"), CommandTraces.NameOf(Client)))
                     _spans.Enqueue(span);
             },
         };
