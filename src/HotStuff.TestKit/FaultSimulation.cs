@@ -53,7 +53,6 @@ public sealed record FaultSimulationOptions
     public IReadOnlyList<string> Authorities { get; init; } = [];
 
     /// <summary>Lets the simulation pass although no command succeeded, for a workload that tests only refusals or queries.</summary>
-    /// <remarks>Without <see cref="Chain"/> and <see cref="Authorities"/>, it passes anyway, and this only omits a warning.</remarks>
     public bool AllowNoSuccess { get; init; }
 }
 
@@ -141,12 +140,9 @@ public static class FaultSimulation
     {
         if (report.Succeeded > 0 || options.AllowNoSuccess)
             return;
-        var problem = $"No command succeeded, so the simulation has not tested the rules. {report} "
+        throw new TestKitException(
+            $"No command succeeded, so the simulation has not tested the rules. {report} "
             + (options.Authorities.Count == 0 ? $"If the rules need a caller, set {nameof(FaultSimulationOptions)}.Authorities. " : "")
-            + $"If no command is meant to succeed, set {nameof(options.AllowNoSuccess)}.";
-        // A test of 0.4.0 that only reads, or whose commands are rightly refused, must keep passing. It has neither of these options.
-        if (options is not { Chain: null, Authorities: [] })
-            throw new TestKitException(problem);
-        Console.Error.WriteLine($"warning: {problem}");
+            + $"If no command is meant to succeed, set {nameof(options.AllowNoSuccess)}.");
     }
 }

@@ -46,7 +46,7 @@ public sealed class FaultSimulationTests
     [Fact]
     [Trait("Run", "long")]
     public void The_latest_version_of_the_rules_is_active_before_the_first_request() => FaultSimulation.Run(
-        () => new CounterVersion2(), () => new AskingForVersion(), new FaultSimulationOptions { Seeds = 1 });
+        () => new CounterVersion2(), () => new AskingForVersion(), new FaultSimulationOptions { Seeds = 1, AllowNoSuccess = true });
 
     public sealed record Add : ICommand<long>;
 

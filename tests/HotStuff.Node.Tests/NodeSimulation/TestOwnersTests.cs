@@ -69,16 +69,12 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
     [Fact]
     public void A_simulation_in_which_every_command_is_refused_fails_with_the_reasons_unless_that_is_allowed()
     {
-        var open = Small with { Authorities = [], Chain = ChainOptions.Default };
+        var open = Small with { Authorities = [], Chain = null };
 
         Assert.Matches("^No command succeeded.*Write NotAMember.*Authorities", FailureOf(client => client.SendAsync(new Write(1)), open));
         Assert.Matches("^No command succeeded.*Forbidden Denied", FailureOf(client => client.SendAsync(new Forbidden()), Small));
         Assert.Equal(0, Simulate(client => client.SendAsync(new Write(1)), open with { AllowNoSuccess = true }).Succeeded);
     }
-
-    [Fact]
-    public void A_simulation_with_only_the_options_of_0_4_passes_although_every_command_is_refused() =>
-        Assert.NotEqual(0, Simulate(client => client.SendAsync(new Write(1)), Small with { Authorities = [], Chain = null }).Refused);
 
     [Fact]
     public void A_simulation_without_commands_fails() =>
