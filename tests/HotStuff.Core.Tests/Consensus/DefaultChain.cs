@@ -13,12 +13,8 @@ internal static class DefaultChain
     public static readonly ReplicaOptions DefaultOptions = new() { Limits = Formats.Default.Limits };
     public static readonly string DefaultProtocol = ChainOptions.Default.Protocol;
 
-    /// <summary>Seeded runs of a new chain. <c>new WorldSpec()</c> has the released defaults of <c>hotstuff simulate</c>.</summary>
-    public static readonly WorldSpec DefaultWorld = new()
-    {
-        Protocol = DefaultProtocol,
-        Limits = Formats.Default.Limits with { MaxBlockCommands = WorldPlan.Options.Limits.MaxBlockCommands },
-    };
+    /// <summary>Seeded runs of a new chain. <c>new WorldSpec()</c> has the oldest formats.</summary>
+    public static readonly WorldSpec DefaultWorld = WorldSpec.NewChain;
 
     private static readonly Height ValidUntil = new(1_000_000);
     private static readonly ChainId Chain = SimulatedKeys.Model(1).Committee.Chain;

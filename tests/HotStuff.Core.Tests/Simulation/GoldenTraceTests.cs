@@ -14,11 +14,11 @@ public class GoldenTraceTests
 
     [VariantTheory]
     [InlineData("chained", 4, "0ef3f6e96a823eb3")]
-    [InlineData("chained", 7, "b10c0ad7ef5ae164")]
+    [InlineData("chained", 7, "2c9db98e77cc6983")]
     [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
-    [InlineData("hotstuff2", 7, "6722c90668035cc3")]
+    [InlineData("hotstuff2", 7, "7287d2f9dd9b9b29")]
     [InlineData("basic", 4, "aea62933267eaea8")]
-    [InlineData("basic", 7, "940ce92b11b4d0d1")]
+    [InlineData("basic", 7, "e25b4ba206f79176")]
     [InlineData("fast", 4, "3c69dda2be34ecfb")]
     [InlineData("fast", 7, "6a5d54e432b24a5c")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
@@ -52,7 +52,7 @@ public class GoldenTraceTests
     /// <summary>The plan with its faults, the sequence diagram, and the counters.</summary>
     private static string Trace(ulong seed, string protocol, int replicas)
     {
-        var plan = Planner.Draw(seed, new WorldSpec { Protocol = protocol, Replicas = replicas });
+        var plan = Planner.Draw(seed, WorldSpec.NewChain with { Protocol = protocol, Replicas = replicas });
         var result = World.Run(plan, out var trace);
         IEnumerable<object?> lines =
             [plan, .. plan.Faults, .. SequenceText.Lines(trace, replicas), .. result.Counters.Figures().Select(figure => (object)string.Create(CultureInfo.InvariantCulture, $"{figure.Value} {figure.Name}")), result.Violation];

@@ -16,8 +16,8 @@ internal static class Worlds
     private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure", "salvage"])];
 
     /// <summary>
-    /// Long searches, which end at the first violation. Each skips the seeds without the faults that it needs. They have the formats of
-    /// <c>hotstuff simulate</c>, which is their control.
+    /// Long searches, which end at the first violation. Each skips the seeds without the faults that it needs.
+    /// <c>hotstuff simulate</c> is their control: its seeds draw the same faults, and some draw the block version too.
     /// </summary>
     public static IReadOnlyDictionary<string, IEnumerable<WorldPlan>> Searches { get; } =
         new Dictionary<string, IEnumerable<WorldPlan>>(StringComparer.Ordinal)

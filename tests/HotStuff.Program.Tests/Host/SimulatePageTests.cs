@@ -45,7 +45,7 @@ public sealed partial class SimulatePageTests
         (await Tool.RunAsync("simulate", "--seed", "3", "--faults", "crash,loss", "--page", second)).Succeeded();
 
         var trace = await TraceAsync(first);
-        Assert.Equal("hotstuff simulate --protocol chained --replicas 4 --faults crash,loss --seed 3 --page FILE", trace.GetProperty("command").GetString());
+        Assert.Equal("hotstuff simulate --protocol hotstuff2 --replicas 4 --faults crash,loss --seed 3 --page FILE", trace.GetProperty("command").GetString());
         Assert.Contains(trace.GetProperty("notes").EnumerateArray(), note => note.GetProperty("kind").GetString() == "gst");
         Assert.Equal(await File.ReadAllTextAsync(first), await File.ReadAllTextAsync(second));
     }

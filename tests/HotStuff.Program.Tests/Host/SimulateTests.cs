@@ -73,7 +73,7 @@ public sealed class SimulateTests
 
         Assert.True(first.Count > 100);
         Assert.Equal(first, second);
-        Assert.StartsWith("seed 3: chained, reputation, 4 replicas", first[0], StringComparison.Ordinal);
+        Assert.StartsWith("seed 3: hotstuff2, reputation, 4 replicas", first[0], StringComparison.Ordinal);
         Assert.Contains(first, text => text.Contains("GENERIC v1", StringComparison.Ordinal));
 
         static List<string> Diagram(string output) =>
@@ -101,7 +101,7 @@ public sealed class SimulateTests
         using var directory = new TemporaryDirectory();
         var file = directory.File("simulate.json");
         var root = new RootCommand { new SimulateCommand(() => new CommitsEarly()) };
-        var run = root.Parse(["simulate", "--seeds", "5..6", "--faults", "none", "--json", file]);
+        var run = root.Parse(["simulate", "--protocol", "chained", "--seeds", "5..6", "--faults", "none", "--json", file]);
 
         var problem = await Assert.ThrowsAsync<ProblemException>(() => run.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false }));
 

@@ -11,9 +11,7 @@ internal sealed class ChaosCommand : HostCommand
     private const int SnapshotBlocks = 64;
     private const int TimeoutMs = 200;
 
-    // Pages add kinds of faults, so as a default they would change the schedule of every recorded seed.
-    private readonly ClusterOptions _cluster =
-        new(ChainOptions.Default.Limits with { SnapshotBlocks = SnapshotBlocks, PagedCheckpoints = false }, restarts: true);
+    private readonly ClusterOptions _cluster = new(ChainOptions.Default.Limits with { SnapshotBlocks = SnapshotBlocks }, restarts: true);
     private readonly Option<int> _rounds = NewOption.Integer("--rounds", "The number of rounds", 50, 1, 1_000_000);
     private readonly Option<int> _seed = NewOption.Integer(
         "--seed", "The random seed that determines the faults in each round", 1, 0, int.MaxValue);
@@ -45,10 +43,10 @@ internal sealed class ChaosCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff chaos --checkpoints pages",
+        "hotstuff chaos",
         "hotstuff chaos --rounds 1000 --seed 7 --dir ./chaos --json chaos.json",
         "hotstuff chaos --faults die,damage --seed 3",
-        "hotstuff chaos --state alternating --checkpoints pages",
+        "hotstuff chaos --state alternating",
         "hotstuff chaos --misbehave rewrite-commands",
         "hotstuff chaos --network --faults isolate,split,weather,kill",
         "hotstuff chaos --replicas 7 --protocol hotstuff2 --signatures bls --durability os",

@@ -12,7 +12,10 @@ internal sealed class SimulateCommand : HostCommand
     private const string AnyLeaders = "any";
 
     private readonly Option<string> _protocol = NewOption.Choice(
-        "--protocol", "The protocol variant; with --nodes, each seed chooses by default", "chained", [.. ProtocolRules.Names]);
+        "--protocol",
+        "The protocol variant; with --nodes, each seed chooses by default",
+        WorldSpec.NewChain.Protocol,
+        [.. ProtocolRules.Names]);
 
     private readonly Option<string> _leaders = NewOption.Choice(
         "--leaders", "The leader election policy (any lets the seed choose)", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
@@ -64,13 +67,13 @@ internal sealed class SimulateCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff simulate --protocol hotstuff2 --seeds 1..10000",
-        "hotstuff simulate --protocol hotstuff2 --replicas 7 --faults loss,crash,disk --json simulate.json",
+        "hotstuff simulate --seeds 1..10000",
+        "hotstuff simulate --replicas 7 --faults loss,crash,disk --json simulate.json",
         "hotstuff simulate --protocol basic --seed 42 --trace",
         "hotstuff simulate --nodes --seeds 1..200",
         "hotstuff simulate --nodes --faults crash,liars --seed 42 --trace",
-        "hotstuff simulate --protocol hotstuff2 --twins",
-        "hotstuff simulate --protocol hotstuff2 --twins --seed 81720 --trace",
+        "hotstuff simulate --twins",
+        "hotstuff simulate --twins --seed 81720 --trace",
         "hotstuff simulate --protocol basic --scenario view-change --trace --mermaid view-change.mmd",
         "hotstuff simulate --protocol chained --scenario view-change --page view-change.html",
     ];
@@ -92,7 +95,7 @@ internal sealed class SimulateCommand : HostCommand
             return ExitCode.Ok;
         }
 
-        var spec = new WorldSpec
+        var spec = WorldSpec.NewChain with
         {
             Protocol = arguments.GetRequiredValue(_protocol),
             Leaders = arguments.GetRequiredValue(_leaders) is var leaders and not AnyLeaders ? leaders : null,

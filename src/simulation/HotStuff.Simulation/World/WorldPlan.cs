@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
@@ -8,6 +9,13 @@ namespace HotStuff.Simulation;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorldSpec
 {
+    /// <summary>The protocol and formats of <c>hotstuff keygen</c>, with blocks that a simulated load can fill.</summary>
+    internal static WorldSpec NewChain { get; } = new()
+    {
+        Protocol = ChainOptions.Default.Protocol,
+        Limits = ChainOptions.Default.Limits with { MaxBlockCommands = WorldPlan.Options.Limits.MaxBlockCommands },
+    };
+
     /// <summary>One of <see cref="ProtocolRules.Names"/>.</summary>
     public string Protocol { get; init; } = "chained";
 
