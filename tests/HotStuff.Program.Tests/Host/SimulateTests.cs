@@ -74,7 +74,7 @@ public sealed class SimulateTests
         Assert.True(first.Count > 100);
         Assert.Equal(first, second);
         Assert.StartsWith("seed 3: hotstuff2, reputation, 4 replicas", first[0], StringComparison.Ordinal);
-        Assert.Contains(first, text => text.Contains("GENERIC v1", StringComparison.Ordinal));
+        Assert.Contains(first, text => text.Contains("PROPOSAL v1", StringComparison.Ordinal));
 
         static List<string> Diagram(string output) =>
             [.. output.Split('\n').SkipWhile(text => !text.StartsWith("seed ", StringComparison.Ordinal)).TakeWhile(text => !text.StartsWith("  worlds", StringComparison.Ordinal) && text.Length > 0)];
