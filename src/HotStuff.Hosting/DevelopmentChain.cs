@@ -15,7 +15,8 @@ public static class DevelopmentChain
 
     /// <summary>
     /// Creates a chain in the content root, unless that has a <c>genesis.json</c>. On this chain, the host's client acts for the owner
-    /// <c>developer</c>. The method does nothing if the section <c>HotStuff</c> names a genesis file or a settings file.
+    /// <c>developer</c>. The method does nothing outside the environment Development, or if the section <c>HotStuff</c> names a genesis
+    /// file or a settings file.
     /// </summary>
     /// <param name="builder">The host's builder.</param>
     /// <param name="stateMachine">Any instance of the state machine. A new chain gets its name and its latest version.</param>
@@ -26,8 +27,11 @@ public static class DevelopmentChain
         ArgumentNullException.ThrowIfNull(stateMachine);
         string[] chosen = [nameof(HotStuffReplicaOptions.GenesisFile), nameof(HotStuffReplicaOptions.ConfigFile)];
         var settings = builder.Configuration.GetSection("HotStuff").GetChildren();
-        if (DocumentHost.IsAsked || settings.Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
+        if (!builder.Environment.IsDevelopment() || DocumentHost.IsAsked
+            || settings.Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
+        {
             return;
+        }
 
         var files = new Files(builder.Environment.ContentRootPath);
         if (!File.Exists(files.Genesis))

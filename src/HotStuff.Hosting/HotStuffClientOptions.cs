@@ -48,6 +48,9 @@ public sealed class HotStuffClientOptions
     /// <summary>The number of open streams of a <see cref="HotStuffWebExtensions.MapChanges"/> endpoint; 4,096 by default.</summary>
     public int? MaxStreams { get; set; }
 
+    /// <summary>The file of <see cref="HotStuffWebExtensions.UseApiToken"/>; <c>api.token</c> by default.</summary>
+    public string? ApiTokenFile { get; set; }
+
     /// <summary>The <see cref="GenesisFile"/> that each registration of the host's only client has asked for.</summary>
     internal HashSet<string?> IntendedChains { get; } = new(StringComparer.Ordinal);
 }

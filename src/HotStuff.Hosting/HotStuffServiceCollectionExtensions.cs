@@ -1,9 +1,9 @@
-using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -67,17 +67,18 @@ public static class HotStuffServiceCollectionExtensions
         where TStateMachine : TypedStateMachine => services.AddReplica(typeof(TStateMachine), configure).AddTicker();
 
     /// <summary>Adds a singleton <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>.</summary>
+    /// <remarks>
+    /// The client puts the caller's name into each <see cref="IUserRequest"/>. Routes, controllers and hubs reject the JSON of a request
+    /// or its parts if it has unknown, missing or null properties.
+    /// </remarks>
     public static IServiceCollection AddTypedClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
-        services.ConfigureHttpJsonOptions(options => AllowDeepResponses(options.SerializerOptions))
-            .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => AllowDeepResponses(options.JsonSerializerOptions));
+        AddWebDefaults(services);
         services.AddHotStuffClient(configure).TryAddSingleton(provider => new TypedClient(provider.GetRequiredService<IHotStuffClient>())
         {
             Patience = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience ?? TypedClient.DefaultPatience,
-            WithUser = provider.GetService<EndUsers>() is { } users ? users.WithUser : null,
+            Users = provider.GetRequiredService<EndUsers>(),
         });
-        services.TryAddSingleton<SharedIdWarning>();
-        services.TryAddEnumerable(ServiceDescriptor.Transient<IApiDescriptionProvider, TypedApiDescriptions>());
         return services;
     }
 
@@ -90,7 +91,7 @@ public static class HotStuffServiceCollectionExtensions
         where TStateMachine : TypedStateMachine
     {
         services.AddTypedClient(configure).TryAddTransient<TStateMachine>();
-        return services.AddSingleton(provider => new FeedJson(provider.GetRequiredService<TStateMachine>()));
+        return AddTypesOf(typeof(TStateMachine), services);
     }
 
     internal static IServiceCollection AddReplica(
@@ -105,7 +106,7 @@ public static class HotStuffServiceCollectionExtensions
         services.Configure(configure ?? (_ => { }));
         services.TryAddTransient(stateMachine);
         if (stateMachine.IsAssignableTo(typeof(TypedStateMachine)))
-            services.TryAddSingleton(provider => new FeedJson((TypedStateMachine)provider.GetRequiredService(stateMachine)));
+            AddTypesOf(stateMachine, services);
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<ReplicaService>(provider, () => (IStateMachine)provider.GetRequiredService(stateMachine)));
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService>());
@@ -114,8 +115,26 @@ public static class HotStuffServiceCollectionExtensions
     internal static IServiceCollection AddTicker(this IServiceCollection services) =>
         services.AddTypedClient(options => options.IntendedChains.Add(null)).AddHostedService<Ticker>();
 
-    // With the default depths, one member's deep row would fail the other members' routes that return it.
-    private static void AllowDeepResponses(JsonSerializerOptions web) => web.MaxDepth = Math.Max(web.MaxDepth, TypedJson.MaxResponseDepth);
+    private static IServiceCollection AddTypesOf(Type stateMachine, IServiceCollection services)
+    {
+        RequestTypes.AddThoseOf(stateMachine);
+        return services.AddSingleton(provider => new FeedJson((TypedStateMachine)provider.GetRequiredService(stateMachine)));
+    }
+
+    private static void AddWebDefaults(IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (services.Any(service => service.ServiceType == typeof(EndUsers)))
+            return;
+        services.AddHttpContextAccessor()
+            .AddSingleton<EndUsers>()
+            .AddSingleton<HubCalls>()
+            .Configure<HubOptions>(hubs => hubs.AddFilter<HubCalls>())
+            .PostConfigure<Microsoft.AspNetCore.Http.Json.JsonOptions>(routes => StrictRequests.AddTo(routes.SerializerOptions))
+            .PostConfigure<Microsoft.AspNetCore.Mvc.JsonOptions>(controllers => StrictRequests.AddTo(controllers.JsonSerializerOptions))
+            .PostConfigure<JsonHubProtocolOptions>(hubs => StrictRequests.AddTo(hubs.PayloadSerializerOptions))
+            .AddTransient<IApiDescriptionProvider, TypedApiDescriptions>();
+    }
 
     private static void AddClientHealth(IServiceCollection services)
     {

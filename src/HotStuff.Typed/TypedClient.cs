@@ -20,6 +20,7 @@ public sealed class TypedClient
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
     private readonly ConcurrentDictionary<Type, (ReadWindow Queries, ReadWindow OrderedReads)> _windows = new();
+    private readonly Func<string?>? _namedUser;
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -30,6 +31,12 @@ public sealed class TypedClient
         _client = client;
         _clock = ClientCapabilities.Of(client).Clock;
         _submitter = new Submitter(client);
+    }
+
+    private TypedClient(TypedClient shared, string? user)
+    {
+        (_client, _clock, _submitter, _windows) = (shared._client, shared._clock, shared._submitter, shared._windows);
+        (Patience, Users, _namedUser) = (shared.Patience, shared.Users, () => user);
     }
 
     /// <summary>
@@ -46,8 +53,12 @@ public sealed class TypedClient
 
     internal IHotStuffClient Client => _client;
 
-    /// <summary>Returns a request with the name of the current end user.</summary>
-    internal Func<IUserRequest, IUserRequest>? WithUser { get; init; }
+    /// <summary>The users of this client's host. A client without a host sends each request as it is.</summary>
+    internal IEndUsers? Users { get; init; }
+
+    /// <summary>Returns a client that sends each <see cref="IUserRequest"/> for this user, as a background job must.</summary>
+    /// <param name="user">The user's name in the rules; null for the member itself.</param>
+    public TypedClient As(string? user) => new(this, user);
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
@@ -93,6 +104,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
+            query = await WithUserAsync(query, cancellationToken);
             var bytes = BytesOf(query);
             var read = WindowsOf(query).Queries.RunAsync(
                 () => _client.TryQueryLatestAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
@@ -173,6 +185,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("query", query);
         try
         {
+            query = await WithUserAsync(query, cancellationToken);
             var bytes = BytesOf(query);
             var answer = await WindowsOf(query).Queries.RunAsync(
                 () => _client.QueryAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
@@ -279,16 +292,17 @@ public sealed class TypedClient
         ICommand<TAnswer> command, string? request, bool withReceipt, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
-        var now = _clock.GetUtcNow();
         var isNamed = !string.IsNullOrEmpty(request);
         using var span = RequestSpan.Start("send", command);
         try
         {
+            command = await WithUserAsync(command, cancellation);
+            var now = _clock.GetUtcNow();
             var bytes = Envelope.Command(
                 isNamed ? RequestKind.NamedCommand : RequestKind.Command,
                 isNamed ? Calls.IdOf(request!, command) : _submitter.Ids.Next(now),
                 _submitter.DeadlineAfter(now, Patience),
-                CallOf(command));
+                Calls.Of(command, _client));
             var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
             return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span), receipt);
         }
@@ -305,7 +319,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            return await OrderAsync(query, withReceipt, cancellation);
+            return await OrderAsync(await WithUserAsync(query, cancellation), withReceipt, cancellation);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -334,8 +348,18 @@ public sealed class TypedClient
             new ReadWindow(ReadWindow.MinOfOrderedReads, ReadWindow.MaxOfOrderedReads, runtime.Time, runtime)),
         ClientCapabilities.Of(_client).Runtime);
 
-    private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. CallOf(query)];
+    private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. Calls.Of(query, _client)];
 
-    private byte[] CallOf(object request) =>
-        Calls.Of(WithUser is not null && request is IUserRequest ofUser ? WithUser(ofUser) : request, _client);
+    private async ValueTask<T> WithUserAsync<T>(T request, CancellationToken cancellation)
+    {
+        if (request is not IUserRequest ofUser || (_namedUser is null && Users is null))
+            return request;
+        var name = _namedUser is null ? Users!.CurrentName() : _namedUser();
+        UserRequests.RequireOwn(ofUser, name);
+        // Rules that lack the property would reject a name. The client may not have seen the latest epoch yet, which a command reveals.
+        var (since, version) = (UserRequests.SinceOf(ofUser), ClientCapabilities.Of(_client).RulesVersion);
+        if (name is not null && since > version())
+            await TickAsync(cancellation);
+        return (T)UserRequests.With(ofUser, since > version() ? null : name);
+    }
 }

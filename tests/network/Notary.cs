@@ -17,7 +17,7 @@ app.MapPost("/documents/{document}", (long document, int bytes, RequestId id, Ty
     notary.SendAsync(new Register(document, Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes / 4 * 3))), id));
 app.MapGet("/numbers", (long first, int count, TypedClient notary) => notary.ReadAsync(new GetNumbers(first, count)));
 app.MapGet("/executed", () => Notary.Executed);
-app.MapChanges("/changes");
+app.MapChanges("/changes").AllowAnonymous();
 app.MapHealthChecks("/health", new()
 {
     ResponseWriter = (context, report) => context.Response.WriteAsJsonAsync(

@@ -24,11 +24,15 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
     private string Folder => Path.GetDirectoryName(FilePath)!;
 
     /// <summary>Null if the genesis does not come from a file, or if the user has switched the memory off.</summary>
-    public static EpochMemory? Of(Genesis genesis) => (genesis.Source, Environment.GetEnvironmentVariable(Variable)) switch
+    public static EpochMemory? Of(Genesis genesis) =>
+        Environment.GetEnvironmentVariable(Variable) != "off" && FolderOf(genesis) is { } folder ? new EpochMemory(genesis, folder) : null;
+
+    /// <summary>Where a process keeps what it learns about a chain; null if the genesis does not come from a file.</summary>
+    public static string? FolderOf(Genesis genesis) => (genesis.Source, Environment.GetEnvironmentVariable(Variable)) switch
     {
-        (null, _) or (_, "off") => null,
-        (var source, null or "") => new EpochMemory(genesis, Path.GetDirectoryName(source)!),
-        (_, var chosen) => new EpochMemory(genesis, chosen),
+        (null, _) => null,
+        (var source, null or "" or "off") => Path.GetDirectoryName(source),
+        (_, var chosen) => chosen,
     };
 
     /// <summary>The epochs of a genesis file, and the remembered ones that follow them.</summary>

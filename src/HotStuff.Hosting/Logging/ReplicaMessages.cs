@@ -65,19 +65,8 @@ internal static partial class ReplicaMessages
         + "set HotStuff:Commands:Port (hotstuff.commands.port) to a free port")]
     public static partial void CommandPortInUse(this ILogger log, int port);
 
-    [LoggerMessage(
-        50,
-        LogLevel.Warning,
-        "all users of this web API share one set of Idempotency-Keys, so one can get another's response: "
-        + "call AddEndUsers (docs/build/users.md)")]
-    public static partial void UsersShareIds(this ILogger log);
-
-    [LoggerMessage(
-        51,
-        LogLevel.Warning,
-        "a host has only one client, so all its requests go to the chain of {Used}, and none to that of {Replaced}: "
-        + "connect to a second chain with HotStuffClient.ConnectAsync, instead of AddTypedClient or AddHotStuffClient")]
-    public static partial void ClientReplaced(this ILogger log, string used, string replaced);
+    [LoggerMessage(53, LogLevel.Warning, "a caller of the web API was refused, because {Reason}")]
+    public static partial void CallerRefused(this ILogger log, string reason);
 
     [LoggerMessage(52, LogLevel.Debug, "the body of a request cannot be read")]
     public static partial void BodyUnreadable(this ILogger log, Exception exception);

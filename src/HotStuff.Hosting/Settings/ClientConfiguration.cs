@@ -16,6 +16,9 @@ internal sealed class ClientConfiguration(
     StartFailure failure,
     ILogger<HotStuffClient> log)
 {
+    /// <summary>The chain; null until the client exists, and if a test has replaced the client.</summary>
+    public Genesis? Genesis { get; private set; }
+
     /// <exception cref="SettingsException">A value is wrong.</exception>
     /// <exception cref="ConfigurationProblemException">The genesis file cannot be read.</exception>
     public ClientOptions Read()
@@ -39,9 +42,14 @@ internal sealed class ClientConfiguration(
         if (given.MaxStreams < 1)
             throw new SettingsException($"{ClientSection.Name}:{nameof(given.MaxStreams)} is {given.MaxStreams}; allowed: 1 or more");
         var genesisFile = PathOf(given.GenesisFile);
-        var defaults = new ClientOptions { Genesis = Genesis.Load(genesisFile) };
-        foreach (var replaced in given.IntendedChains.Where(file => file != given.GenesisFile && IsOtherChain(file, defaults.Genesis)))
-            log.ClientReplaced(genesisFile, PathOf(replaced));
+        var defaults = new ClientOptions { Genesis = Genesis = Genesis.Load(genesisFile) };
+        if (given.IntendedChains.Where(file => file != given.GenesisFile && IsOtherChain(file, Genesis)).ToList() is [var other, ..])
+        {
+            throw new SettingsException(
+                $"this host asks for the chains of {PathOf(other)} and {genesisFile}, but has only one client: "
+                + "connect to the second chain with HotStuffClient.ConnectAsync, instead of AddTypedClient or AddHotStuffClient");
+        }
+
         var read = defaults with
         {
             EpochFile = given.EpochFile is { } epoch ? Path.Combine(environment.ContentRootPath, epoch) : null,

@@ -12,7 +12,7 @@ namespace HotStuff.Hosting;
 
 /// <summary>One subscriber's response of server-sent events.</summary>
 /// <remarks>A browser never reconnects after a status other than 200. So only permanent errors get one.</remarks>
-internal sealed class EventStream(HttpContext http, StreamLimits limits, CancellationTokenSource end)
+internal sealed class EventStream(HttpContext http, StreamLimits limits, TimeProvider time, CancellationTokenSource end)
 {
     // The server copies what is written, so a stalled subscriber holds only this much beyond the server's own buffer.
     private const int SliceBytes = 16 * 1024;
@@ -23,8 +23,6 @@ internal sealed class EventStream(HttpContext http, StreamLimits limits, Cancell
     // How long the status waits for the check of the subscriber's position.
     private static readonly TimeSpan MaxCheck = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxWrite = TimeSpan.FromSeconds(60);
-
-    private readonly TimeProvider _time = http.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
 
     public IHotStuffClient Client { get; } = http.RequestServices.GetRequiredService<TypedClient>().Client;
 
@@ -39,17 +37,25 @@ internal sealed class EventStream(HttpContext http, StreamLimits limits, Cancell
 
     public static async Task ServeAsync(HttpContext http, StreamLimits limits, Func<EventStream, Task> write)
     {
+        var time = http.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
+        if (StreamAccess.Refusal(http, time) is { } refusal)
+        {
+            await refusal.ExecuteAsync(http);
+            return;
+        }
+
+        using var expiry = new CancellationTokenSource(StreamAccess.LifetimeOf(http, time), time);
         // An open stream would delay the host's shutdown.
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
-        var stream = new EventStream(http, limits, end);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, expiry.Token);
+        var stream = new EventStream(http, limits, time, end);
         try
         {
             await (limits.TryAdd(stream.Address, end) ? stream.RunAsync(write) : stream.TurnAwayAsync());
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The subscriber has disconnected or stalled, or the host is stopping. Even an empty response must let a browser reconnect.
+            // The subscriber has left, stalled or expired, or the host is stopping. Even an empty response must let a browser reconnect.
             stream.SetHeaders();
         }
         finally
@@ -68,7 +74,7 @@ internal sealed class EventStream(HttpContext http, StreamLimits limits, Cancell
     {
         for (var wait = http.Response.HasStarted ? Heartbeat : MaxCheck; ; wait = Heartbeat)
         {
-            await task.WaitAsync(wait, _time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await task.WaitAsync(wait, time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Ended.ThrowIfCancellationRequested();
             if (task.IsCompleted)
                 break;

@@ -16,25 +16,21 @@ namespace HotStuff.Hosting;
 public static class HotStuffWebExtensions
 {
     /// <summary>
-    /// Makes all endpoints and controllers of the host read JSON as the replicas do: unknown, missing or null members are rejected, enums
-    /// are names, times need an offset, and text must be valid UTF-8. Otherwise an old binary would silently drop a new member, and a
-    /// missing number, such as a price, would be read as 0.
+    /// Makes routes and controllers read all of the host's types as they read requests: unknown, missing or null members are rejected, and
+    /// times need an offset. Enums become names, and text must be valid UTF-8.
     /// </summary>
-    public static IServiceCollection AddStrictJson(this IServiceCollection services) => services
-        .AddTransient<IStartupFilter, StrictBodies>()
-        .Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true)
-        .ConfigureHttpJsonOptions(options => TypedJson.Align(options.SerializerOptions))
-        .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => TypedJson.Align(options.JsonSerializerOptions))
-        .ConfigureAll<OpenApiOptions>(api => api.AddSchemaTransformer(new ValueSchemas()).AddSchemaTransformer(new RecordSchemas()));
+    public static IServiceCollection AddStrictJson(this IServiceCollection services) => services.AddStrictJson(rejectNullElements: true);
 
     /// <inheritdoc cref="AddStrictJson(IServiceCollection)"/>
     /// <param name="services">The host's services.</param>
-    /// <param name="rejectNullElements">
-    /// Also rejects null in a list or dictionary whose elements are not nullable, which would otherwise reach the route and the rules.
-    /// </param>
+    /// <param name="rejectNullElements">False allows null in all collections of types that are no part of a request.</param>
     public static IServiceCollection AddStrictJson(this IServiceCollection services, bool rejectNullElements)
     {
-        services.AddStrictJson();
+        services.AddTransient<IStartupFilter, StrictBodies>()
+            .Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true)
+            .ConfigureHttpJsonOptions(options => TypedJson.Align(options.SerializerOptions))
+            .Configure<Microsoft.AspNetCore.Mvc.JsonOptions>(options => TypedJson.Align(options.JsonSerializerOptions))
+            .ConfigureAll<OpenApiOptions>(api => api.AddSchemaTransformer(new ValueSchemas()).AddSchemaTransformer(new RecordSchemas()));
         if (!rejectNullElements)
             return services;
         services.AddOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>()
@@ -45,18 +41,49 @@ public static class HotStuffWebExtensions
     }
 
     /// <summary>
-    /// Gives each authenticated user its own <see cref="RequestId"/>s, and makes the host's <see cref="TypedClient"/> put the user's name
-    /// into each <see cref="IUserRequest"/>. It works with any authentication scheme.
+    /// Chooses the function that names an authenticated caller, in each <see cref="IUserRequest"/> and <see cref="RequestId"/>.
     /// </summary>
-    /// <remarks>A user's request that is first sent without this call, and retried with it, runs twice.</remarks>
     /// <param name="services">The host's services.</param>
     /// <param name="nameOf">
-    /// The name that all members see, or null for none. By default it is the user's id: the claim <c>sub</c> or
-    /// <see cref="ClaimTypes.NameIdentifier"/>, or else the identity's name. Request ids always use that id and its issuer.
+    /// Returns the name that all members see, or null to refuse the caller. The default is the claim <c>sub</c> or
+    /// <see cref="ClaimTypes.NameIdentifier"/>, or for a machine without those, <c>client_id=</c> and that claim.
     /// </param>
     public static IServiceCollection AddEndUsers(this IServiceCollection services, Func<ClaimsPrincipal, string?>? nameOf = null) =>
-        services.AddHttpContextAccessor()
-            .AddSingleton(provider => new EndUsers(provider.GetRequiredService<IHttpContextAccessor>(), nameOf));
+        services.AddSingleton(new UserNaming(nameOf));
+
+    /// <summary>Returns a client that sends each <see cref="IUserRequest"/> for this user, as a Blazor component must.</summary>
+    /// <exception cref="BadHttpRequestException">The host has no name for the user.</exception>
+    /// <exception cref="InvalidOperationException">The client is not a host's.</exception>
+    public static TypedClient As(this TypedClient client, ClaimsPrincipal user)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.As((client.Users ?? throw new InvalidOperationException("only a host's client can name a principal")).NameOf(user));
+    }
+
+    /// <summary>
+    /// Requires the bearer token in the file <c>api.token</c> for all later middleware and endpoints, except those that allow anonymous
+    /// callers. Its holder acts as the member. The host creates the file when it first starts.
+    /// </summary>
+    public static IApplicationBuilder UseApiToken(this IApplicationBuilder app)
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        // The factory runs when the web server starts, so offline commands create no file.
+        return DocumentHost.IsAsked ? app : app.Use(next =>
+        {
+            var services = app.ApplicationServices;
+            var file = services.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.ApiTokenFile ?? ApiToken.DefaultFile;
+            try
+            {
+                var token = ApiToken.LoadOrCreate(Path.Combine(services.GetRequiredService<IHostEnvironment>().ContentRootPath, file));
+                return http => token.CheckAsync(http, next);
+            }
+            catch (HotStuffException problem)
+            {
+                services.GetService<StartFailure>()?.Tell(problem);
+                throw;
+            }
+        });
+    }
 
     /// <summary>Returns the client's exceptions as problem details (RFC 9457), with <c>code</c> and <c>mayHaveRun</c>.</summary>
     /// <remarks>A failure after which the command may have run is never a 4xx.</remarks>
@@ -66,7 +93,10 @@ public static class HotStuffWebExtensions
     public static IApplicationBuilder UseRefusals<TCode>(this IApplicationBuilder app, Func<TCode, int> status)
         where TCode : struct, Enum
     {
+        ArgumentNullException.ThrowIfNull(app);
         ArgumentNullException.ThrowIfNull(status);
+        // Otherwise a route answers a body that it cannot read with an empty 400.
+        app.ApplicationServices.GetRequiredService<IOptions<RouteHandlerOptions>>().Value.ThrowOnBadRequest = true;
         return app.Use(async (context, next) =>
         {
             try
@@ -95,7 +125,10 @@ public static class HotStuffWebExtensions
     /// as JSON. The stream starts after the position in the header <c>Last-Event-ID</c> or the parameter <c>after</c>, or else with the
     /// next change. The parameter <c>afterNumber</c> starts it as <see cref="TypedClient.PositionOfAsync"/> does.
     /// </summary>
-    /// <remarks>The feed exposes all commands and rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    /// <remarks>
+    /// Outside Development, the endpoint needs <c>RequireAuthorization</c>, <c>AllowAnonymous</c> or <see cref="UseApiToken"/>. A stream
+    /// ends when its credentials expire.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">The host has neither a typed replica nor <c>AddTypedClient&lt;T&gt;</c>.</exception>
     public static IEndpointConventionBuilder MapChanges(this IEndpointRouteBuilder routes, string pattern)
     {
@@ -118,7 +151,7 @@ public static class HotStuffWebExtensions
     /// <see cref="CopyUpdate"/> as JSON. The stream continues after the position in the header <c>Last-Event-ID</c> or the parameter
     /// <c>after</c>, or else starts a new copy.
     /// </summary>
-    /// <remarks>It exposes all rows. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    /// <inheritdoc cref="MapChanges" path="/remarks"/>
     /// <exception cref="InvalidOperationException">The host has neither a typed replica nor <c>AddTypedClient&lt;T&gt;</c>.</exception>
     public static IEndpointConventionBuilder MapCopy(this IEndpointRouteBuilder routes, string pattern)
     {

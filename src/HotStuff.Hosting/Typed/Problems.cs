@@ -16,7 +16,7 @@ internal static class Problems
         var detail = bad.InnerException is JsonException json ? Misunderstandings.Describe(json)
             : bad.Message.StartsWith("Implicit body", StringComparison.Ordinal) ? "the request needs a JSON object as its body"
             : bad.Message;
-        return CommandProblems.Of(bad.StatusCode, nameof(RefusalKind.NotUnderstood), detail);
+        return CommandProblems.Of(bad.StatusCode, bad.StatusCode == 403 ? "UnknownUser" : nameof(RefusalKind.NotUnderstood), detail);
     }
 
     /// <summary>Null for an exception that is not from a <see cref="TypedClient"/>.</summary>

@@ -8,13 +8,11 @@ namespace HotStuff.Hosting;
 /// <summary>Corrects the schemas of records, which OpenAPI derives from the strict options for reading requests.</summary>
 internal sealed class RecordSchemas : IOpenApiSchemaTransformer
 {
-    private static readonly Type[] Requests = [typeof(ICommand<>), typeof(IQuery<>)];
-
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
         var type = context.JsonTypeInfo.Type;
         // Problems have extensions, and later versions add properties to results.
-        if (!type.GetInterfaces().Any(one => one.IsGenericType && Requests.Contains(one.GetGenericTypeDefinition())))
+        if (!RequestTypes.IsRequest(type))
             schema.AdditionalPropertiesAllowed = true;
         if (schema.Properties is not { } properties)
             return Task.CompletedTask;

@@ -65,19 +65,22 @@ internal static class TypedJson
         web.IncludeFields = true;
         web.Converters.Add(new ValueConverters(Latest));
         web.Converters.Add(new OffsetConverter());
-        web.TypeInfoResolver = (web.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type =>
-        {
-            foreach (var member in type.Properties.Where(MayBeAbsent))
-                member.IsRequired = false;
-            // The host would fill in a zero, and the replicas would then see a complete request.
-            foreach (var member in type.Properties.Where(IsSetAfterConstruction))
-                member.IsRequired |= !member.IsSetNullable;
-            StructParameters.Respect(type);
-            AbsentLists.ReadAsEmpty(type, staysAbsent: true);
-            AbsentLists.WriteAsEmpty(type);
-            if (type.Kind == JsonTypeInfoKind.Object && type.Type.IsAssignableTo(typeof(IUserRequest)))
-                type.OnDeserialized += RequireNoUser;
-        });
+        web.TypeInfoResolver = (web.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(RequireValues);
+    }
+
+    /// <summary>Makes a web API require the properties of a type that replicas require.</summary>
+    public static void RequireValues(JsonTypeInfo type)
+    {
+        foreach (var member in type.Properties.Where(MayBeAbsent))
+            member.IsRequired = false;
+        // The host would fill in a zero, and the replicas would then see a complete request.
+        foreach (var member in type.Properties.Where(IsSetAfterConstruction))
+            member.IsRequired |= !member.IsSetNullable;
+        StructParameters.Respect(type);
+        AbsentLists.ReadAsEmpty(type, staysAbsent: true);
+        AbsentLists.WriteAsEmpty(type);
+        if (type.Kind == JsonTypeInfoKind.Object && type.Type.IsAssignableTo(typeof(IUserRequest)))
+            type.OnDeserialized += RequireNoUser;
     }
 
     /// <summary>Deserializes for a client, which may be older than the rules, so unknown members are ignored.</summary>

@@ -12,15 +12,15 @@ public sealed class HostClientTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_second_client_causes_a_warning_only_if_it_is_for_another_chain(bool isOther)
+    public void A_second_client_fails_the_host_only_if_it_is_for_another_chain(bool isOther)
     {
         using var other = new TestChain();
         (isOther ? other : _chain).Genesis.Save(_chain.File("second.json"));
         using var host = _chain.Host(services: services => services.AddTypedClient(client => client.GenesisFile = "second.json"));
 
-        host.Services.GetRequiredService<IHotStuffClient>();
+        var failure = Record.Exception(host.Services.GetRequiredService<IHotStuffClient>);
 
-        Assert.Equal(isOther, host.Services.GetRequiredService<LogLines>().All.Any(line => line.Text.Contains("second chain", StringComparison.Ordinal)));
+        Assert.Equal(isOther ? true : null, failure?.Message.Contains("second chain", StringComparison.Ordinal));
     }
 
     [Fact]

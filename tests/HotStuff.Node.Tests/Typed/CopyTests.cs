@@ -4,6 +4,7 @@ using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
+using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
@@ -219,7 +220,7 @@ public sealed class CopyTests
     public async Task A_stream_over_HTTP_resumes_its_listing_and_rejects_other_positions()
     {
         await _writer.SendAsync(Filling);
-        await using var host = await WebHost.StartAsync(_chain, map: app => app.MapCopy("/copy"), types: new Shelves());
+        await using var host = await WebHost.StartAsync(_chain, map: app => app.MapCopy("/copy").AllowAnonymous(), types: new Shelves());
 
         var first = Assert.Single(await ReadAsync("/copy", 1));
         List<JsonNode> all = [first, .. await ReadAsync($"/copy?after={first["position"]}", 3)];

@@ -1,114 +1,176 @@
-using System.Net.Http.Json;
 using System.Security.Claims;
+using HotStuff.Crypto;
 using HotStuff.Hosting;
-using HotStuff.Hosting.Tests.Support;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
+using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
 
 public sealed class EndUserTests
 {
-    private static readonly Sign Shared = new();
+    private const string Entra = """ "iss":"https://login.microsoftonline.com/9188040d/v2.0","tid":"9188040d","ver":"2.0","azp":"shop-web" """;
+    private const string Keycloak = """ "iss":"https://sso.example/realms/alpha","typ":"Bearer","realm_access":{"roles":["user"]} """;
+    private const string Duende = """ "iss":"https://identity.example","scope":["shop"] """;
 
-    [Fact]
-    public async Task Each_user_of_each_issuer_has_its_own_keys_and_its_name_reaches_the_rules_and_the_feed()
+    private static readonly string[] Ways = ["route", "guests", "WebSockets", "ServerSentEvents", "LongPolling"];
+    private static readonly string Ann = TokenOf("""{"iss":"staff","sub":"ann","employee":"7"}""");
+    private static readonly string Bob = TokenOf("""{"iss":"staff","sub":"bob"}""");
+    private static readonly string OtherAnn = TokenOf("""{"iss":"customers","sub":"ann","employee":"7"}""");
+
+    public static TheoryData<string> AllWays => [.. Ways];
+
+    [Theory]
+    [InlineData(Entra, """ "sub":"AAAq9","oid":"1f0c","name":"Ann Lee","scp":"shop" """, "AAAq9", """ "sub":"77b2","oid":"77b2","idtyp":"app" """, "77b2")]
+    [InlineData(Keycloak, """ "sub":"5e1d","azp":"web","sid":"c3","preferred_username":"ann" """, "5e1d",
+        """ "sub":"a8f0","client_id":"billing","preferred_username":"service-account-billing" """, "a8f0")]
+    [InlineData(Duende, """ "sub":"billing","client_id":"billing","auth_time":1 """, "billing", """ "client_id":"billing" """, "client_id=billing")]
+    public async Task People_and_machines_have_their_own_names_and_keys_on_every_way_in(
+        string provider, string person, string personName, string machine, string machineName)
     {
-        await using var app = await StartAsync(services => services.AddEndUsers());
+        await using var host = await StartAsync();
 
-        Assert.Equal(["1 ann", "2 bob", "1 ann", "3 ann", "4 "], await PostAsync(app, "/shared", "ann@a", "bob@a", "ann@a", "ann@b", null));
-
-        var changes = app.Services.GetRequiredService<TypedClient>().ChangesAsync();
-        Assert.Equal(["ann", "bob"], await changes.Select(change => change.Is<Sign>(out var sign) ? sign.User : null).OfType<string>().Take(2).ToListAsync());
-        Assert.Null(Shared.User);
-    }
-
-    [Fact]
-    public async Task A_caller_cannot_choose_its_name_but_a_background_job_can()
-    {
-        await using var app = await StartAsync(services => services.AddEndUsers());
-
-        Assert.Equal(["400"], await PostAsync(app, "/body", "ann@a"));
-        Assert.Equal(["by ann", "by "], await PostAsync(app, "/query?user=bob", "ann@a", null));
-        Assert.Equal("1 import", await app.Services.GetRequiredService<TypedClient>().SendAsync(new Sign("import")));
-    }
-
-    [Fact]
-    public async Task Users_who_get_the_same_name_keep_their_own_keys()
-    {
-        await using var app = await StartAsync(services => services.AddEndUsers(_ => "clerk"));
-
-        Assert.Equal(["1 clerk", "2 clerk"], await PostAsync(app, "/shared", "ann@a", "bob@a"));
-    }
-
-    [Fact]
-    public async Task A_released_host_keeps_its_identifiers_and_warns_once()
-    {
-        using var log = new LogLines();
-        await using var app = await StartAsync(services => services.AddSingleton<ILoggerProvider>(log));
-        await app.Services.GetRequiredService<TypedClient>().SendAsync(Shared, "order-17");
-
-        Assert.Equal(["1 ", "1 "], await PostAsync(app, "/shared", "ann@a", "bob@a"));
-        Assert.Single(log.All, line => line.Text.Contains("AddEndUsers", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void The_identifier_of_a_user_never_changes_and_needs_a_claim()
-    {
-        Assert.Equal("a\nann\norder-17", EndUsers.Scope(UserOf("ann", "a"), "order-17"));
-        Assert.Equal(403, Assert.Throws<BadHttpRequestException>(() => EndUsers.Scope(new(new ClaimsIdentity("test")), "order-17")).StatusCode);
-    }
-
-    private static ClaimsPrincipal UserOf(string name, string issuer) => new(new ClaimsIdentity([new("sub", name, null, issuer)], "test"));
-
-    private static async Task<WebApplication> StartAsync(Action<IServiceCollection> configure)
-    {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0").UseTestChain();
-        configure(builder.Services.AddTypedReplica<GuestBook>().AddStrictJson());
-        var app = builder.Build();
-        app.UseRefusals<Problem>(_ => 409).Use((http, next) =>
+        foreach (var way in Ways)
         {
-            if ($"{http.Request.Headers.From}".Split('@') is [var name, var issuer])
-                http.User = UserOf(name, issuer);
-            return next(http);
-        });
-        app.MapPost("/shared", (RequestId id, TypedClient book) => book.SendAsync(Shared, id));
-        app.MapPost("/body", (Sign sign, TypedClient book) => book.SendAsync(sign));
-        app.MapPost("/query", ([AsParameters] Whoami query, TypedClient book) => book.ReadAsync(query));
-        await app.StartAsync();
-        return app;
-    }
-
-    private static async Task<List<string>> PostAsync(WebApplication app, string route, params string?[] users)
-    {
-        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
-        http.DefaultRequestHeaders.Add("Idempotency-Key", "order-17");
-        List<string> results = [];
-        foreach (var user in users)
-        {
-            http.DefaultRequestHeaders.From = user;
-            using var response = await http.PostAsJsonAsync(route, new Sign("bob"));
-            results.Add(response.IsSuccessStatusCode ? await response.Content.ReadAsStringAsync() : $"{(int)response.StatusCode}");
+            Assert.Equal((way, $"1 {personName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{person}}}"), way, "order-17")));
+            Assert.Equal((way, $"2 {machineName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{machine}}}"), way, "order-17")));
         }
-
-        return results;
     }
 
-    private sealed record Sign(string? User = null) : ICommand<string>, IUserRequest;
-
-    private sealed record Whoami(string? User) : IQuery<string>, IUserRequest;
-
-    private sealed class GuestBook : TypedStateMachine
+    [Theory]
+    [MemberData(nameof(AllWays))]
+    public async Task A_caller_can_neither_name_another_user_nor_stay_anonymous_nor_misspell_a_property(string way)
     {
-        private readonly Table<int, string> _lines = new("lines");
+        await using var host = await StartAsync();
 
-        public static string Query(Whoami query) => $"by {query.User}";
+        Assert.Equal(Refused, await host.SignAsync(Bob, way, json: """{"text":"hello","user":"ann"}"""));
+        Assert.Equal(Refused, await host.SignAsync(Bob, way, json: """{"text":"hello","txet":"hello"}"""));
+        Assert.Equal(Refused, await host.SignAsync(token: null, way));
+        Assert.Equal("1 bob", await host.SignAsync(Bob, way));
+    }
 
-        public string Apply(Sign sign) => _lines[_lines.Count + 1] = $"{_lines.Count + 1} {sign.User}";
+    [Theory]
+    [InlineData(""" "azp":"web","sid":"c3","unique_name":"Ann Lee" """, "sid")]
+    [InlineData(""" "client_id":"web","user_name":"ann" """, "user_name")]
+    [InlineData(""" "sub":"client_id=billing" """, "nameidentifier")]
+    [InlineData(""" "sub":" " """, "nameidentifier")]
+    public async Task A_token_that_identifies_nobody_is_refused_and_the_log_names_its_claims_once(string claims, string type)
+    {
+        await using var host = await StartAsync();
+
+        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Keycloak},{claims}}}")));
+        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Keycloak},{claims}}}")));
+
+        Assert.Contains(type, Assert.Single(host.Refusals), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task One_function_gives_the_name_and_the_keys_and_a_user_without_a_name_is_refused()
+    {
+        await using var host = await StartAsync(builder => builder.Services.AddEndUsers(user => user.FindFirst("employee")?.Value));
+
+        Assert.Equal("1 7", await host.SignAsync(Ann, key: "order-17"));
+        Assert.Equal("1 7", await host.SignAsync(TokenOf("""{"iss":"staff","employee":"7"}"""), key: "order-17"));
+        Assert.Equal("2 8", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"ann","employee":"8"}"""), key: "order-17"));
+        Assert.Equal(Refused, await host.SignAsync(Bob));
+        Assert.Equal(Refused, await host.SignAsync(OtherAnn));
+    }
+
+    [Fact]
+    public async Task A_second_issuer_needs_a_function_that_includes_it()
+    {
+        await using var plain = await StartAsync();
+        await using var both = await StartAsync(builder => builder.Services.AddEndUsers(
+            user => user.FindFirst(ClaimTypes.NameIdentifier) is { } id ? $"{id.Issuer} {id.Value}" : null));
+
+        Assert.Equal(("1 ann", Refused), (await plain.SignAsync(Ann), await plain.SignAsync(OtherAnn)));
+        Assert.Contains("'customers'", Assert.Single(plain.Refusals), StringComparison.Ordinal);
+        Assert.Equal(("1 staff ann", "2 customers ann"), (await both.SignAsync(Ann, key: "a"), await both.SignAsync(OtherAnn, key: "a")));
+    }
+
+    [Fact]
+    public void A_host_keeps_its_issuer_across_a_restart_until_its_operator_adds_another()
+    {
+        using var chain = new Hosting.Tests.Support.TestChain();
+        chain.Genesis.Save(chain.File("own.json"));
+        var (genesis, file) = (Genesis.Load(chain.File("own.json")), chain.File($"chain-{chain.Genesis.ChainId}.issuers"));
+        Assert.Null(new KnownIssuers(() => genesis).WhyNot("staff"));
+
+        var restarted = new KnownIssuers(() => genesis);
+        Assert.Contains(file, restarted.WhyNot("customers"), StringComparison.Ordinal);
+        File.AppendAllText(file, "customers \r\n");
+        Assert.Null(restarted.WhyNot("customers"));
+
+        File.Delete(file);
+        Directory.CreateDirectory(file);
+        Assert.Contains("cannot be kept", new KnownIssuers(() => genesis).WhyNot("staff"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Code_outside_a_request_must_name_its_user()
+    {
+        var (ended, later) = (new TaskCompletionSource(), new TaskCompletionSource<Task<string>>());
+        await using var host = await StartAsync(map: app => app.MapPost("/later", (TypedClient book) => later.SetResult(LaterAsync(book))));
+        var shared = new Sign("hello");
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.SendAsync(new Sign("hello", "ann")));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.QueryAsync(new Whoami()));
+        Assert.Equal("1 import", await host.Client.As("import").SendAsync(shared));
+        Assert.Equal("2 ", await host.Client.As(null).SendAsync(shared));
+        Assert.Equal("by ann", await host.Client.As(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
+        Assert.Throws<BadHttpRequestException>(() => host.Client.As(new ClaimsPrincipal()));
+
+        await host.SignAsync(Ann, "later");
+        await host.StopAsync();
+        ended.SetResult();
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await await later.Task);
+
+        async Task<string> LaterAsync(TypedClient book)
+        {
+            await ended.Task;
+            return await book.SendAsync(new Sign("hello"));
+        }
+    }
+
+    [Fact]
+    public async Task A_name_in_the_query_string_is_refused()
+    {
+        await using var host = await StartAsync(map: app => app.MapPost("/who", ([AsParameters] Whoami who, TypedClient book) => book.ReadAsync(who)));
+
+        Assert.Equal((Refused, "by bob"), (await host.SignAsync(Bob, "who?user=ann"), await host.SignAsync(Bob, "who")));
+    }
+
+    [Fact]
+    public async Task Anonymous_callers_are_served_where_they_are_allowed_and_cannot_use_a_users_key()
+    {
+        await using var mixed = await StartAsync(
+            map: app => app.MapPost("/open", (Sign sign, RequestId id, TypedClient book) => book.SendAsync(sign, id)).AllowAnonymous());
+        await using var open = await StartAsync(hasTokens: false);
+
+        Assert.Equal(("1 ann", "2 "), (await mixed.SignAsync(Ann, "open", "a"), await mixed.SignAsync(token: null, "open", "a")));
+        Assert.Equal("1 ", await open.SignAsync(token: null, "LongPolling", "a"));
+        Assert.Equal(Refused, await open.SignAsync(token: null, "LongPolling", "staff\nann\na"));
+    }
+
+    [Fact]
+    public async Task The_identifier_of_a_user_never_changes()
+    {
+        await using var host = await StartAsync();
+        await host.Client.As("ann").SendAsync(new Sign("hello"), "staff\nann\norder-17");
+
+        Assert.Equal("1 ann", await host.SignAsync(Ann, key: "order-17"));
+    }
+
+    [Fact]
+    public async Task A_request_gets_its_name_from_the_version_on_that_adds_the_property()
+    {
+        await using var chain = new InMemoryClient(new GuestBook()) { Version = 1 };
+        await using var host = await StartAsync(
+            map: app => app.MapPost("/initial", (TypedClient book) => book.SendAsync(new Initial())), chain: chain);
+
+        Assert.Equal(("by ", Refused), (await host.SignAsync(Ann, "initial"), await host.SignAsync(token: null, "initial")));
+        chain.Version = 2;
+        Assert.Equal("by ann", await host.SignAsync(Ann, "initial"));
     }
 }

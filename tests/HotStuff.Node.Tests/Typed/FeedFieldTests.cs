@@ -69,7 +69,7 @@ public sealed class FeedFieldTests
         return await WebHost.StartAsync(_chain, add: services => services.AddSingleton(records), map: app =>
         {
             app.MapPost("/ship", (Ship ship, TypedClient post) => post.SendAsync(ship));
-            app.MapCopy("/copy");
+            app.MapCopy("/copy").AllowAnonymous();
         });
     }
 }

@@ -85,7 +85,7 @@ public sealed class UnreadableBodyTests
     }
 
     [Fact]
-    public async Task Without_the_option_null_elements_reach_the_route()
+    public async Task A_host_can_allow_null_elements_in_its_own_types()
     {
         await using var host = await StartAsync(rejectNullElements: false);
 

@@ -44,7 +44,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
         map?.Invoke(app);
         app.MapControllers();
         app.MapOpenApi();
-        app.MapChanges("/changes");
+        app.MapChanges("/changes").AllowAnonymous();
         await app.StartAsync();
         host.Http.BaseAddress = new Uri(app.Urls.Single());
         return host;

@@ -5,17 +5,17 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace HotStuff.Hosting;
 
-/// <summary>The header <c>Idempotency-Key</c> as a parameter of an endpoint or controller. Pass it to <c>SendAsync</c>.</summary>
-/// <param name="Value">
-/// The header without its quotes; null if it is absent or empty. With <see cref="HotStuffWebExtensions.AddEndUsers"/>, the authenticated
-/// user precedes it.
-/// </param>
+/// <summary>
+/// A caller's request identifier, as a parameter of an endpoint, a controller or a hub method. Pass it to <c>SendAsync</c>. Over HTTP, it
+/// is the header <c>Idempotency-Key</c>.
+/// </summary>
+/// <param name="Value">The caller's key, after the authenticated user if there is one; null if the key is absent or empty.</param>
 [ModelBinder<RequestIdBinder>]
 public readonly record struct RequestId(string? Value)
 {
     internal const string Header = "Idempotency-Key";
 
-    /// <summary>The header's value.</summary>
+    /// <summary>The identifier as text.</summary>
     public static implicit operator string?(RequestId id) => id.Value;
 
     /// <summary>Reads the header. ASP.NET Core calls it.</summary>
@@ -26,17 +26,9 @@ public readonly record struct RequestId(string? Value)
         // The header's specification quotes the key, and most clients do not.
         if (key is ['"', .., '"'])
             key = Microsoft.Net.Http.Headers.HeaderUtilities.UnescapeAsQuotedString(key).ToString();
-        return new(new RequestId(key.Length > 0 ? Scoped(key, http) : null));
-    }
-
-    private static string Scoped(string key, HttpContext http)
-    {
-        if (!EndUsers.IsAuthenticated(http.User) || http.RequestServices is not { } services)
-            return key;
-        if (services.GetService<EndUsers>() is not null)
-            return EndUsers.Scope(http.User, key);
-        services.GetService<SharedIdWarning>()?.Log();
-        return key;
+        return new(new RequestId(key.Length > 0 && http.RequestServices is { } services
+            ? ActivatorUtilities.GetServiceOrCreateInstance<EndUsers>(services).IdentifierOf(key, http.User, http.GetEndpoint())
+            : key.Length > 0 ? key : null));
     }
 }
 

@@ -17,7 +17,12 @@ internal sealed class NullElements(IHttpContextAccessor requests)
     private readonly ConditionalWeakTable<Endpoint, Body?> _bodies = [];
 
     public void RejectIn(JsonSerializerOptions web) =>
-        web.TypeInfoResolver = web.TypeInfoResolver!.WithAddedModifier(RejectInProperties).WithAddedModifier(RejectInBody);
+        web.TypeInfoResolver = web.TypeInfoResolver!.WithAddedModifier(RejectInBody).WithAddedModifier(type =>
+        {
+            // StrictRequests checks those.
+            if (!RequestTypes.IsRequestOrPart(type.Type))
+                RejectInProperties(type);
+        });
 
     /// <summary>A collection's type does not say whether its elements are nullable. For a whole body, the route's parameter does.</summary>
     private void RejectInBody(JsonTypeInfo type)
@@ -50,7 +55,7 @@ internal sealed class NullElements(IHttpContextAccessor requests)
             : route.OfType<IParameterBindingMetadata>().Where(one => !one.HasTryParse).Select(one => one.ParameterInfo)
                 .FirstOrDefault(one => route.OfType<IAcceptsMetadata>().Any(body => body.RequestType == one.ParameterType));
 
-    private static void RejectInProperties(JsonTypeInfo type)
+    public static void RejectInProperties(JsonTypeInfo type)
     {
         var annotations = new NullabilityInfoContext();
         foreach (var member in type.Properties.Where(member => member.Set is not null || member.AssociatedParameter is not null))
@@ -61,12 +66,15 @@ internal sealed class NullElements(IHttpContextAccessor requests)
                 FieldInfo field => annotations.Create(field),
                 _ => null,
             };
-            if (member is not { Get: { } get, IsExtensionData: false } || declared is null || SearchIn(declared) is not { } hasNull)
+            var hasNull = declared is null ? null : SearchIn(declared);
+            var needsValue = !type.Options.RespectNullableAnnotations && member is { IsSetNullable: false, PropertyType.IsValueType: false };
+            if (member is not { Get: { } get, IsExtensionData: false } || (hasNull is null && !needsValue))
                 continue;
             type.OnDeserialized += record =>
             {
-                if (get(record) is { } collection && hasNull(collection))
-                    throw new JsonException($"'{member.Name}' must not contain null.");
+                var value = get(record);
+                if (value is null ? needsValue : hasNull?.Invoke(value) == true)
+                    throw new JsonException($"'{member.Name}' must not {(value is null ? "be" : "contain")} null.");
             };
         }
     }

@@ -1,0 +1,37 @@
+using HotStuff.Crypto;
+using HotStuff.Web;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+
+namespace HotStuff.Hosting;
+
+/// <summary>The secret with which a member's own systems call its web API. They act as the member, and are no end users.</summary>
+internal sealed class ApiToken(AccessToken token)
+{
+    public const string DefaultFile = "api.token";
+
+    private const string Scheme = "Bearer";
+
+    public static bool WasShown(HttpContext http) => http.Features.Get<ApiToken>() is not null;
+
+    /// <exception cref="ConfigurationProblemException">The file is unusable, or cannot be created.</exception>
+    public static ApiToken LoadOrCreate(string file) =>
+        new(File.Exists(file) ? AccessToken.Load(file) : new AccessToken(TokenFile.Generate(file)));
+
+    public Task CheckAsync(HttpContext http, RequestDelegate next)
+    {
+        if (http.Request.Headers.Authorization is [{ } header] && header.Split(' ', 2) is [var scheme, var shown]
+            && scheme.Equals(Scheme, StringComparison.OrdinalIgnoreCase) && token.IsToken(shown.Trim()))
+        {
+            http.Features.Set(this);
+        }
+        else if (http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
+        {
+            http.Response.Headers.WWWAuthenticate = Scheme;
+            return CommandProblems.Of(401, "Unauthorized", $"send the header 'Authorization: {Scheme} TOKEN', with the host's {DefaultFile}")
+                .ExecuteAsync(http);
+        }
+
+        return next(http);
+    }
+}
