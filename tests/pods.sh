@@ -53,11 +53,14 @@ eventually() {
   done
 }
 
+api_token=$work/production/h-0/node/api.token
+call() { curl -fsS -m 60 --oauth2-bearer "$(cat "$api_token")" "http://h-0:5000$1" "${@:2}"; }
+
 write_value() {
   if [ "$setup" = signers ]; then
     operator kv put "$1" "$1"
   else
-    curl -fsS -m 60 http://h-0:5000/lots --json "{\"item\":\"$1\",\"leastCents\":1,\"seconds\":3600}" | jq -r .id > "lot-$1"
+    call /lots --json "{\"item\":\"$1\",\"leastCents\":1,\"seconds\":3600}" | jq -r .id > "lot-$1"
   fi
 }
 
@@ -65,7 +68,7 @@ check_value() {
   if [ "$setup" = signers ]; then
     operator kv get "$1" && has_logged operator "$1"
   else
-    [ "$(curl -fsS -m 60 "http://h-0:5000/lots/$(cat "lot-$1")" | jq -r .item)" = "$1" ]
+    [ "$(call "/lots/$(cat "lot-$1")" | jq -r .item)" = "$1" ]
   fi
 }
 
@@ -172,6 +175,7 @@ for pod in "${pods[@]}"; do
   start_containers "$pod"
 done
 each_pod wait_until_started
+api_token=$work/new-h-0/h-0/node/api.token
 operator epoch salvage --genesis genesis.json --backup "$work/latest.backup"
 enact epoch-2.json
 wait_for_chain

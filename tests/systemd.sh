@@ -59,8 +59,9 @@ other() { env -C "$1" "$work/root/usr/local/bin/hotstuff" "${@:2}" > "logs/$1" 2
 has_logged() { as_root journalctl -b -u hotstuff --grep "$1" > /dev/null; }
 serves() { [ "$(openssl s_client -connect alpha.example:8080 < /dev/null 2> /dev/null | openssl x509)" = "$(cat "$1")" ]; }
 is_healthy() { try 'hotstuff status' && grep -q '^Healthy' logs/alpha; }
-open_lot() { curl -fsS -m 60 localhost:5000/lots --json "{\"item\":\"$1\",\"leastCents\":1,\"seconds\":3600}" | jq -r .id > "lot-$1"; }
-check_lot() { [ "$(curl -fsS -m 60 "localhost:5000/lots/$(cat "lot-$1")" | jq -r .item)" = "$1" ] || fail "the $1 lot is lost"; }
+call() { curl -fsS -m 60 --oauth2-bearer "$(cat root/var/lib/hotstuff/node/api.token)" "localhost:5000$1" "${@:2}"; }
+open_lot() { call /lots --json "{\"item\":\"$1\",\"leastCents\":1,\"seconds\":3600}" | jq -r .id > "lot-$1"; }
+check_lot() { [ "$(call "/lots/$(cat "lot-$1")" | jq -r .item)" = "$1" ] || fail "the $1 lot is lost"; }
 
 # follow PAGE TEXT [FOLDER]: runs the page's first block of commands that contains the text.
 follow() {
@@ -164,7 +165,8 @@ open_lot second
 step 'stop beside an open request'
 # This upload takes minutes, so the web server uses up the host's shutdown timeout before the replica begins to stop.
 printf '%400000s' '{}' > body
-curl -sv -m 300 --limit-rate 1k -H 'Expect: 100-continue' localhost:5000/lots --json @body > logs/request 2>&1 &
+curl -sv -m 300 --limit-rate 1k -H 'Expect: 100-continue' --oauth2-bearer "$(cat root/var/lib/hotstuff/node/api.token)" \
+  localhost:5000/lots --json @body > logs/request 2>&1 &
 eventually grep -qs '100 Continue' logs/request
 kill -0 $! || fail 'the request has ended before the stop'
 run 'sudo systemctl stop hotstuff hotstuff-signer'

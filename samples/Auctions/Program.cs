@@ -5,13 +5,12 @@ using HotStuff.Typed;
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 
-// The first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
-if (builder.Environment.IsDevelopment())
-    builder.UseDevelopmentChain(new AuctionHouse());
+// In Development, the first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
+builder.UseDevelopmentChain(new AuctionHouse());
 
 // A command has at most 256 KiB, so a much larger body is not worth parsing.
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 1024 * 1024);
-builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson(rejectNullElements: true).AddEndUsers();
+builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson();
 builder.Services.AddProblemDetails().AddOpenApi();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 #if jwt
@@ -26,6 +25,10 @@ app.UseStatusCodePages();
 #if jwt
 app.UseAuthentication();
 app.UseAuthorization();
+#else
+// Whoever calls the routes acts as this member, so they need the token in the file api.token.
+if (!app.Environment.IsDevelopment())
+    app.UseApiToken();
 #endif
 app.UseRefusals<Problem>(problem => problem switch { Problem.Invalid => 400, Problem.NoSuchLot => 404, _ => 409 });
 app.MapPost("/lots", (OpenLot open, RequestId id, TypedClient house) => house.SendAsync(open, id));
@@ -35,11 +38,9 @@ app.MapGet("/owners", (TypedClient house) => house.GetOwnersAsync());
 #if jwt
 // The feed has the commands and rows of all users.
 app.MapChanges("/changes").RequireAuthorization(policy => policy.RequireRole("auditor"));
-app.MapHealthChecks("/health").AllowAnonymous();
-app.MapOpenApi().AllowAnonymous();
 #else
 app.MapChanges("/changes");
-app.MapHealthChecks("/health");
-app.MapOpenApi();
 #endif
+app.MapHealthChecks("/health").AllowAnonymous();
+app.MapOpenApi().AllowAnonymous();
 await app.RunAsync();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 var builder = Host.CreateApplicationBuilder(args);
-// The first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
+// In Development, the first run creates a chain with one replica and one owner. "hotstuff up --program" runs several.
 builder.UseDevelopmentChain(new Counter());
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddTypedReplica<Counter>();

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Hosting;
 using HotStuff.Typed;
@@ -9,27 +8,18 @@ using PrivateValues;
 // To reload appsettings.json, the host would watch all subfolders, and wake up for every write to the replica's data directory.
 var builder = WebApplication.CreateBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 8 * SaltedValue.MaxValueBytes);
-builder.Services.AddTypedReplica<InvoiceBook>().AddPrivateValues().AddStrictJson(rejectNullElements: true);
+builder.Services.AddTypedReplica<InvoiceBook>().AddPrivateValues().AddStrictJson();
 builder.Services.AddProblemDetails();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 
 var app = builder.Build();
 app.UseStatusCodePages();
+// Whoever calls this API acts as the member, so it needs the token in the file api.token.
+app.UseApiToken();
 app.UseValueProblems();
-app.MapHealthChecks("/health");
+app.MapHealthChecks("/health").AllowAnonymous();
 
-// Whoever calls this API acts as the member, so it needs a token from the member's private folder.
-var isNew = !File.Exists("api.token");
-if (isNew)
-    await File.WriteAllTextAsync("api.token", RandomNumberGenerator.GetHexString(64, lowercase: true));
-if (!OperatingSystem.IsWindows() && isNew)
-    File.SetUnixFileMode("api.token", UnixFileMode.UserRead | UnixFileMode.UserWrite);
-var authorization = Encoding.UTF8.GetBytes($"Bearer {(await File.ReadAllTextAsync("api.token")).Trim()}");
-var api = app.MapGroup("/invoices").AddEndpointFilter(async (call, next) =>
-    CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes($"{call.HttpContext.Request.Headers.Authorization}"), authorization)
-        ? await next(call)
-        : Results.Unauthorized());
-
+var api = app.MapGroup("/invoices");
 api.MapPut("/{id:guid}", (Guid id, NewInvoice bill, ValueClient values, TypedClient book, CancellationToken aborted) =>
     values.ShareAsync(id, Encoding.UTF8.GetBytes(bill.Document), bill.EraseAt, commitment => book.SendWithReceiptAsync(
         new SendInvoice(id, bill.Payer, bill.Cents, bill.Reference, commitment, bill.EraseAt), cancellationToken: aborted), aborted));

@@ -50,7 +50,7 @@ found_chain() {
     quietly "${tool[old]}" provision --genesis genesis.json --key "$i/replica-$i.key" --authority "$i/authority.key" \
       --program "$files/old/$sample" --archive "$files/archive-$i" --out "$i/production" "${signer[@]}"
     folders[i]=$i/production/127.0.0.1
-    echo secret > "${folders[i]}/node/api.token"
+    (umask 077 && echo one-token-for-all-members > "${folders[i]}/node/api.token")
   done
 }
 
@@ -76,7 +76,7 @@ stop() {
 is_ready() { curl -fs -m 10 --cacert "${folders[$1]}/node/ca.pem" "https://127.0.0.1:$((port + 300 + $1))/readyz" > /dev/null; }
 
 # call OWNER PATH [OPTION...]
-call() { curl -fsS -m 60 -H 'Authorization: Bearer secret' "http://127.0.0.1:$((port + 450 + $1))$2" "${@:3}" 2>> "calls-$1.log"; }
+call() { curl -fsS -m 60 -H 'Authorization: Bearer one-token-for-all-members' "http://127.0.0.1:$((port + 450 + $1))$2" "${@:3}" 2>> "calls-$1.log"; }
 post() { call "$1" "$2" -H 'Content-Type: application/json' -H "Idempotency-Key: $3" -d "$4" -o "response-$1"; }
 sent_by() { wc -l < "responses-$1"; }
 has_sent() { [ "$(sent_by "$1")" -ge "$2" ]; }

@@ -1,6 +1,7 @@
 using System.Net.ServerSentEvents;
 using Auctions;
 using HotStuff.Client;
+using HotStuff.Crypto;
 using HotStuff.Typed;
 
 namespace HotStuff.Benchmarks;
@@ -19,6 +20,7 @@ internal sealed class AuctionService(ComparisonOptions options, CancellationToke
     public Task CreateChainAsync()
     {
         File.Copy(Path.Combine(options.Service, "appsettings.json"), Servers.PathOf("appsettings.json"));
+        Http.DefaultRequestHeaders.Authorization = new("Bearer", TokenFile.Generate(Servers.PathOf("api.token")));
         return Servers.RunAsync(options.Tool, $"keygen --replicas {Replicas} --out . --base-port {options.Ports}");
     }
 

@@ -40,6 +40,7 @@ x-replica: &replica
     HOTSTUFF__COMMANDS__TOKEN_FILE: /keys/commands.token
     HotStuffClient__ClientKeyFile: /keys/client.key
     HotStuffClient__GrantFile: /keys/client.grant
+    HotStuffClient__ApiTokenFile: /keys/api.token
 
 services:
   # Founds the chain once, with each owner's keys in its own volume, and exits.

@@ -40,6 +40,8 @@ public sealed class AuctionsWebTests : IDisposable
         using var service = new SampleProcess("dotnet", _folder.Path, Program, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", "--HotStuff:ArchiveDirectory=archive");
         _client.BaseAddress = new Uri((await service.LineWithAsync("Now listening on: ")).Split(' ')[^1]);
         var vase = new { item = "vase", leastCents = 100, seconds = 1 };
+        Assert.Equal("401 Unauthorized", Code(await PostAsync("/lots", vase)));
+        _client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(_folder.File("api.token")));
 
         var lot = (await PostAsync("/lots", vase, "first")).Body["id"]!.ToString();
 

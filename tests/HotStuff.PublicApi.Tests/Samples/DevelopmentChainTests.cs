@@ -58,7 +58,8 @@ public sealed class DevelopmentChainTests : IDisposable
     [Theory]
     [InlineData("--HOTSTUFF:GENESIS_FILE=elsewhere.json")]
     [InlineData("--HotStuff:ConfigFile=replica.conf")]
-    public void A_host_with_a_configured_chain_gets_no_files(string setting)
+    [InlineData("--environment=Production")]
+    public void A_host_with_a_configured_chain_or_outside_development_gets_no_files(string setting)
     {
         Assert.Null(GrantOfHost(setting));
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
@@ -67,7 +68,7 @@ public sealed class DevelopmentChainTests : IDisposable
     private string? GrantOfHost(params string[] arguments)
     {
         var builder = new HostApplicationBuilder(
-            new HostApplicationBuilderSettings { Args = arguments, ContentRootPath = _directory.Path, DisableDefaults = true });
+            new HostApplicationBuilderSettings { Args = ["--environment=Development", .. arguments], ContentRootPath = _directory.Path, DisableDefaults = true });
         builder.UseDevelopmentChain(new Settlement.Ledger());
         builder.Services.AddTypedClient();
         using var host = builder.Build();

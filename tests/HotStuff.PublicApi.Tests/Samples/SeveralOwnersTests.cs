@@ -61,6 +61,7 @@ public sealed class SeveralOwnersTests : IDisposable
         var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
         var lines = await Task.WhenAll(hosts.Select(host => host.LineWithAsync("Now listening on: ")));
         using var http = new HttpClient { BaseAddress = new Uri(lines[0].Split(' ')[^1]) };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", (await File.ReadAllTextAsync(_directory.File("alpha/production/127.0.0.1/node/api.token"))).Trim());
 
         using var response = await http.PostAsJsonAsync("/lots", new { item = "vase", leastCents = 100, seconds = 600 });
 

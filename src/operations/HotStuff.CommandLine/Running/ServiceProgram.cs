@@ -136,12 +136,13 @@ internal sealed class ServiceProgram
         return failure is null ? lines : [failure, .. lines];
     }
 
-    /// <summary>Describes a start in a node's folder.</summary>
+    /// <summary>Describes a start in a node's folder of a local consortium, by default in the environment Development.</summary>
     public ProcessStartInfo StartInfoOfNode(string folder)
     {
         var start = StartInfo(folder);
         var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT")
-            ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Production";
+            ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Development";
+        start.Environment["DOTNET_ENVIRONMENT"] = start.Environment["ASPNETCORE_ENVIRONMENT"] = environment;
         // With this prefix, the node's file takes precedence. Unlike PublishedFiles, it works with every builder and release.
         Pass(AppSettings.PublishedIn(Folder, environment), "DOTNET_", start);
         return start;

@@ -10,10 +10,10 @@ public sealed class RefusedCounter : IAsyncLifetime
     public ProcessResult Result => _result!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => _result = await _folder.MakeKeysAsync();
+    public async Task InitializeAsync() => _result = await _folder.MakeKeysAsync("--environment=Development");
 
     /// <summary>Starts the counter without the wrong setting.</summary>
-    public SampleProcess StartAgain() => _folder.Start();
+    public SampleProcess StartAgain() => _folder.Start("--environment=Development");
 
     /// <inheritdoc/>
     public Task DisposeAsync()

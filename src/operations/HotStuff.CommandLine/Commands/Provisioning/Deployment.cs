@@ -40,7 +40,12 @@ internal sealed record Deployment(
             machine.Write(directory, keys, issuer, Days, httpToken);
             var node = Path.Combine(directory, machine.Name, ReplicaMachine.Node);
             if (machine.Program is not null)
+            {
                 machine.WriteProgramSettings(node, hasGrant: authority is not null);
+                // The program cannot create it in a pod, whose folder is read-only.
+                TokenFile.Generate(Path.Combine(node, "api.token"));
+            }
+
             if (machine.Program is not null && authority is not null)
                 Grant(authority, ProgramClient, node);
             if (!IsKubernetes)
