@@ -3,7 +3,6 @@ using HotStuff.Crypto;
 using HotStuff.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
