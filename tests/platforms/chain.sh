@@ -17,6 +17,8 @@ run_chain() {
   trap kill_replicas EXIT
   # Only the interval differs from a default chain, so that each round has checkpoints.
   quietly native keygen --base-port "$BASE_PORT" --snapshot-blocks 16
+  # A node under Wine would name its generated token by a Windows path, which the native pbm cannot open.
+  (umask 077 && head -c 24 /dev/urandom | base64 > "$CHAIN/commands.token")
 
   for round in 0 1 2 3; do
     start_replicas "$round"
@@ -40,7 +42,8 @@ start_replicas() {
     platform=${CHAIN_PLATFORMS[(replica + round) % 4]}
     step "start r$replica on $platform, with the store $store"
     # With the default timeout, the others would skip the views that the replica under QEMU leads.
-    env -C "$CHAIN" HOTSTUFF__VIEW_TIMEOUT__BASE=2s HOTSTUFF__STATE__STORE="$store" "$CACHE/programs/$platform/hotstuff" \
+    env -C "$CHAIN" HOTSTUFF__VIEW_TIMEOUT__BASE=2s HOTSTUFF__STATE__STORE="$store" HOTSTUFF__COMMANDS__TOKEN_FILE=commands.token \
+      "$CACHE/programs/$platform/hotstuff" \
       node --genesis genesis.json --key "replica-$replica.key" --data "data-$replica" &> "$CHAIN/r$replica-$round.log" < /dev/null &
     replica_ids+=($!)
   done
@@ -74,7 +77,8 @@ check_databases() {
 replicas_agree_after() {
   local replica
   for replica in 0 1 2 3; do
-    native pbm "127.0.0.1:$((BASE_PORT + 400 + replica))" hotstuff status --digest --json > "$CHAIN/r$replica.json" || return 1
+    native pbm "127.0.0.1:$((BASE_PORT + 400 + replica))" --token-file commands.token hotstuff status --digest --json \
+      > "$CHAIN/r$replica.json" || return 1
   done
   [[ $(reported stateDigest) =~ ^[0-9a-f]+$ && $(reported checkpoint) =~ ^[0-9]+$ ]] && [ "$(reported checkpoint)" -gt "$1" ]
 }
