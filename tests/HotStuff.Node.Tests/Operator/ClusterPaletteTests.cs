@@ -84,7 +84,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
     {
         await StartAsync();
         await using var seed = OpsSeed.Start(
-            Settings($"ops {{ port = {PeerPorts.Next()}, seeds = [\"{_own.Address.Split('@')[1]}\"] }}", QuickMembership.Settings), []);
+            Settings($"tls = off, ops {{ port = {PeerPorts.Next()}, seeds = [\"{_own.Address.Split('@')[1]}\"] }}", QuickMembership.Settings), []);
         await using var host = await CommandHost.StartAsync(
             new CommandHostOptions { Host = "127.0.0.1", Port = 0 }, OperatorPalettes.WithoutReplica, new OperatorContext(seed, _log, () => { }));
         await using var client = await CommandClient.ConnectAsync(new CommandEndpoint("127.0.0.1", host.LocalEndPoint.Port));

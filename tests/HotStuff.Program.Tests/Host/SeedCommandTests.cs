@@ -16,7 +16,10 @@ public sealed class SeedCommandTests
     {
         using var directory = new TemporaryDirectory();
         var port = FreePorts.BasePort();
-        await File.WriteAllTextAsync(directory.File("seed.conf"), $"hotstuff.commands.port = {port + 1}");
+        TextFiles.CreateSecret(directory.File("secret"), new string('a', 64));
+        await File.WriteAllTextAsync(
+            directory.File("seed.conf"),
+            $"hotstuff {{ commands.port = {port + 1}, ops.secret-file = {HoconPath.Quote(directory.File("secret"))} }}");
         using var seed = HotStuffProcess.Start("seed", "--config", directory.File("seed.conf"), "--port", $"{port}");
         await Processes.LineWithAsync(seed.StandardOutput, "ready:");
         await Eventually.Holds(async () => (await PbmAsync("cluster show")).Contains("| up |", StringComparison.Ordinal));

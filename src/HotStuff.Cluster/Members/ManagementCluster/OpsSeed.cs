@@ -36,7 +36,7 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
     /// <summary>Starts a seed, which is listening on return.</summary>
     /// <param name="settings">Supplies the <c>ops</c> section, TLS mode and log level. Without listed seeds, this is the only one.</param>
     /// <param name="loggers">Class names of Akka loggers; null for Akka's own, which writes to the console.</param>
-    /// <exception cref="SettingsException">The port cannot be bound.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound, or the secret is missing.</exception>
     /// <exception cref="ConfigurationProblemException">The secret cannot be read.</exception>
     public static OpsSeed Start(NodeSettings settings, IReadOnlyList<string>? loggers = null)
     {
@@ -53,16 +53,17 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
             yield return line;
         if (!settings.Akka.IsEmpty)
             yield return IdleSettings.Line("the section akka", "a seed has the section hotstuff.ops, and hotstuff.log-level");
-        var ops = settings.Ops;
-        if (settings.Tls == TlsMode.Auto && ops.SecretFile is null && (ops.BindHost ?? ops.Host) is { } host && !HostNames.IsLoopback(host))
-            yield return IdleSettings.Line("hotstuff.tls", "a seed encrypts and authenticates only with hotstuff.ops.secret-file");
     }
 
     /// <summary>A seed has no identity keys, so authentication in either direction needs the secret.</summary>
     private static ReplicaSecurity? SecurityOf(NodeSettings settings)
     {
         if (settings.Ops.SecretFile is not { } file)
-            return null;
+        {
+            return settings.Tls == TlsMode.Off ? null : throw new SettingsException(
+                "a seed needs a secret, from 'openssl rand -hex 24' for example: give it and all nodes the same hotstuff.ops.secret-file");
+        }
+
         var secret = MemberSecret.Load(file);
         return new ReplicaSecurity(
             settings.Tls,

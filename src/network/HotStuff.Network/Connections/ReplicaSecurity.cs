@@ -37,7 +37,7 @@ internal sealed class ReplicaSecurity(
     /// <summary>Whether the chain may include binaries of version 0.1.0, which lack TLS.</summary>
     public bool MayKnowNoTls { get; init; }
 
-    /// <summary>Whether other machines need a replica's key or the secret.</summary>
+    /// <summary>Whether every peer, also one on this machine, needs a replica's key or the secret.</summary>
     public bool AdmitsMembersOnly { get; init; }
 
     /// <summary>Optional secret for members without a replica.</summary>
@@ -49,7 +49,7 @@ internal sealed class ReplicaSecurity(
     public async Task<SecuredConnection> SecureOutboundAsync(Socket socket, Address remote, CancellationToken cancellation)
     {
         var stream = new NetworkStream(socket, ownsSocket: true);
-        if (mode == TlsMode.Off || (mode == TlsMode.Auto && (IsOnThisMachine(socket) || IsPlain(remote))))
+        if (mode == TlsMode.Off || (mode == TlsMode.Auto && ((!AdmitsMembersOnly && IsOnThisMachine(socket)) || IsPlain(remote))))
             return new SecuredConnection(stream);
         var expected = replicaAt?.Invoke(remote);
         if (replicaAt is not null && expected is null)
@@ -71,7 +71,7 @@ internal sealed class ReplicaSecurity(
         }
     }
 
-    public async Task<SecuredConnection> SecureInboundAsync(Socket socket, NetworkStream stream, CancellationToken cancellation)
+    public async Task<SecuredConnection> SecureInboundAsync(NetworkStream stream, CancellationToken cancellation)
     {
         var first = new byte[ReplicaTls.FirstBytes];
         CertificateCheck? check = null;
@@ -81,7 +81,7 @@ internal sealed class ReplicaSecurity(
             var replayed = new ReplayedStream(first, stream);
             if (!ReplicaTls.IsHandshake(first))
             {
-                return MayBePlain(socket)
+                return MayBePlain
                     ? new SecuredConnection(replayed)
                     : Refused(TransportRefusal.Plain, "does not encrypt its connection, which hotstuff.tls requires here");
             }
@@ -104,10 +104,10 @@ internal sealed class ReplicaSecurity(
     private static IdentityProof? ProofIn(CertificateCheck check) =>
         check.Accepted is { } accepted ? new IdentityProof(accepted.Replica, accepted.Statement, accepted.Signature) : null;
 
-    private bool MayBePlain(Socket socket) => mode switch
+    private bool MayBePlain => mode switch
     {
         TlsMode.Required => false,
-        TlsMode.Auto => !AdmitsMembersOnly || MayKnowNoTls || IsOnThisMachine(socket),
+        TlsMode.Auto => !AdmitsMembersOnly || MayKnowNoTls,
         _ => true,
     };
 

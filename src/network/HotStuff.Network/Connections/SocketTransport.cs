@@ -170,7 +170,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         try
         {
             using var timeout = new Deadline(_connectionTimeout, Time, _stopping.Token);
-            var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
+            var secured = await security.SecureInboundAsync(stream, timeout.Token);
             if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
                 Log.Refuse(secured.Refusal, remote, problem);
             return secured;

@@ -35,9 +35,9 @@ internal sealed class SeedCommand : HostCommand
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff seed",
-        "hotstuff seed --host seed-1.example --bind-host 0.0.0.0 --seeds seed-1.example:4053,seed-2.example:4053",
-        "CLUSTER_IP=seed-1.example CLUSTER_SEEDS=seed-1.example:4053 hotstuff seed",
+        "HOTSTUFF__OPS__SECRET_FILE=ops.secret hotstuff seed",
+        "hotstuff seed --config seed.conf --host seed-1.example --bind-host 0.0.0.0 --seeds seed-1.example:4053,seed-2.example:4053",
+        "CLUSTER_IP=seed-1.example CLUSTER_SEEDS=seed-1.example:4053 hotstuff seed --config seed.conf",
     ];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken) => NodeLog.RunAsync(

@@ -7,7 +7,7 @@ using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Admission to the management cluster, with all callers treated as remote.</summary>
+/// <summary>Admission to the management cluster, with all callers on this machine.</summary>
 public sealed class MemberSecurityTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("members", 4);
@@ -43,17 +43,12 @@ public sealed class MemberSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Unencrypted_callers_are_accepted_only_from_this_machine()
+    public async Task Unencrypted_callers_are_rejected()
     {
         var (calling, called) = await _sockets.ConnectAsync();
         await calling.SendAsync(new byte[] { 1, 2, 3, 4 });
-        var refused = await Replica(3).SecureInboundAsync(called, new NetworkStream(called, ownsSocket: true), default);
+        var refused = await Replica(3).SecureInboundAsync(new NetworkStream(called, ownsSocket: true), default);
         Assert.Equal((null, TransportRefusal.Plain), (refused.Stream, refused.Refusal));
-
-        (calling, called) = await _sockets.ConnectAsync();
-        await calling.SendAsync(new byte[] { 1, 2, 3, 4 });
-        Assert.NotNull(
-            (await Replica(3, isElsewhere: false).SecureInboundAsync(called, new NetworkStream(called, ownsSocket: true), default)).Stream);
     }
 
     [Fact]
@@ -73,15 +68,15 @@ public sealed class MemberSecurityTests : IDisposable
         File.Delete(file);
     }
 
-    private static ReplicaSecurity Replica(int replica, MemberSecret? secret = null, bool isElsewhere = true)
+    private static ReplicaSecurity Replica(int replica, MemberSecret? secret = null)
     {
         var signer = Chain.Keys[replica].CreateSigner();
-        return Of(() => signer, secret, isElsewhere);
+        return Of(() => signer, secret);
     }
 
     private static ReplicaSecurity Seed(MemberSecret? secret) => Of(() => null, secret);
 
-    private static ReplicaSecurity Of(Func<IReplicaSigner?> signer, MemberSecret? secret, bool isElsewhere = true) => new(
+    private static ReplicaSecurity Of(Func<IReplicaSigner?> signer, MemberSecret? secret) => new(
         TlsMode.Auto,
         Chain.Genesis.ChainId,
         new OwnCertificate(Chain.Genesis.ChainId, signer, TimeProvider.System) { Secret = secret },
@@ -91,13 +86,12 @@ public sealed class MemberSecurityTests : IDisposable
     {
         AdmitsMembersOnly = true,
         Secret = secret,
-        IsOnThisMachine = isElsewhere ? _ => false : ReplicaTls.IsOnThisMachine,
     };
 
     private async Task<bool> MeetAsync(ReplicaSecurity near, ReplicaSecurity far)
     {
         var (calling, called) = await _sockets.ConnectAsync();
-        var accepting = far.SecureInboundAsync(called, new NetworkStream(called, ownsSocket: true), default);
+        var accepting = far.SecureInboundAsync(new NetworkStream(called, ownsSocket: true), default);
         var secured = await near.SecureOutboundAsync(calling, Anywhere, default);
         if (secured.Stream is null)
             calling.Dispose();

@@ -119,10 +119,12 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
         Assert.Equal(["hotstuff.signer.token-file is ignored: hotstuff.signer.address is not set"], IdleSettings.Warnings(settings));
     }
 
-    [Fact]
-    public void A_seed_that_requires_TLS_does_not_start_without_a_secret() => Assert.EndsWith(
+    [Theory]
+    [InlineData("auto")]
+    [InlineData("required")]
+    public void A_seed_does_not_start_without_a_secret(string tls) => Assert.EndsWith(
         "hotstuff.ops.secret-file",
-        Assert.Throws<SettingsException>(() => OpsSeed.Start(Read($"hotstuff {{ tls = required, ops.port = {PeerPorts.Next()} }}"))).Message,
+        Assert.Throws<SettingsException>(() => OpsSeed.Start(Read($"hotstuff {{ tls = {tls}, ops.port = {PeerPorts.Next()} }}"))).Message,
         StringComparison.Ordinal);
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     private async Task<(SecuredConnection Near, SecuredConnection Far)> MeetAsync(ReplicaSecurity near, ReplicaSecurity far)
     {
         var (calling, called) = await _sockets.ConnectAsync();
-        var accepting = far.SecureInboundAsync(called, new NetworkStream(called, ownsSocket: true), default);
+        var accepting = far.SecureInboundAsync(new NetworkStream(called, ownsSocket: true), default);
         var secured = await near.SecureOutboundAsync(calling, Anywhere, default);
         if (secured.Stream is NetworkStream plain)
             await plain.WriteAsync(new byte[] { 1, 2, 3 });
