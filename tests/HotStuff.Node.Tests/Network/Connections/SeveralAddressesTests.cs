@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using HotStuff.Cluster;
 
 namespace HotStuff.Network.Tests;
 
