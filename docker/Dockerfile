@@ -22,8 +22,9 @@ COPY --from=projects /source .
 RUN dotnet restore src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS
 COPY . .
 # Gives the build another version than that of the sources.
-ARG MinVerVersionOverride
-RUN dotnet publish src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS -c Release --no-restore -o /app
+ARG VERSION
+RUN dotnet publish src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS -c Release --no-restore -o /app \
+    ${VERSION:+-p:Version=$VERSION}
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app

@@ -36,7 +36,7 @@ install_tool() {
     cp -rT "$TEST_PACKAGES" "$programs/packages"
   else
     # No cache has packages with this version.
-    MinVerVersionOverride=0.0.$(date +%s) quietly dotnet msbuild "$parts/Packages.proj" -m -nodeReuse:false -p:PackageOutputPath="$programs/packages"
+    quietly dotnet msbuild "$parts/Packages.proj" -p:Version="0.0.$(date +%s)" -m -nodeReuse:false -p:PackageOutputPath="$programs/packages"
   fi
   cat > "$programs/nuget.config" << EOF
 <configuration>

@@ -18,7 +18,7 @@ quietly() { "$@" > "$files/log" 2>&1 || fail "$*: $(tail -n 30 "$files/log")"; }
 
 packages=$(realpath -m "${TEST_PACKAGES:-$files/packages}")
 # No cache has packages with this version.
-[ -n "${TEST_PACKAGES:-}" ] || MinVerVersionOverride=0.0.$(date +%s) quietly dotnet pack -c Release --no-build -o "$packages"
+[ -n "${TEST_PACKAGES:-}" ] || quietly dotnet pack -p:Version="0.0.$(date +%s)" -c Release --no-build -o "$packages"
 version=$(basename "$packages"/HotStuff.Hosting.0.0.*.nupkg .nupkg)
 version=${version#HotStuff.Hosting.}
 cat > "$files/nuget.config" << EOF

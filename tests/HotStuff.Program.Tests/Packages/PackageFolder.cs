@@ -50,8 +50,8 @@ public sealed class PackageFolder : IAsyncLifetime
         {
             // A stable version that no other run has, so that no package is taken from a cache.
             var version = string.Create(CultureInfo.InvariantCulture, $"0.0.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
-            var repository = new Shell(Checkout.Root, new Dictionary<string, string> { ["MinVerVersionOverride"] = version });
-            await repository.RunAsync("dotnet", "pack", "--no-build", "-c", BuildFacts.Configuration, "-o", Folder);
+            var repository = new Shell(Checkout.Root, new Dictionary<string, string>());
+            await repository.RunAsync("dotnet", "pack", "--no-build", $"-p:Version={version}", "-c", BuildFacts.Configuration, "-o", Folder);
         }
 
         await Shell().RunAsync("dotnet", "tool", "install", "hotstuff", "--tool-path", ToolFolder, "--source", Folder);
