@@ -15,8 +15,8 @@ public static class DevelopmentChain
 
     /// <summary>
     /// Creates a chain in the content root, unless that has a <c>genesis.json</c>. On this chain, the host's client acts for the owner
-    /// <c>developer</c>. The method does nothing outside the environment Development, or if the section <c>HotStuff</c> names a genesis
-    /// file or a settings file.
+    /// <c>developer</c>. The method does nothing if the section <c>HotStuff</c> names a genesis file or a settings file. Outside the
+    /// environment Development, the replica starts only on a chain that was founded in another way.
     /// </summary>
     /// <param name="builder">The host's builder.</param>
     /// <param name="stateMachine">Any instance of the state machine. A new chain gets its name and its latest version.</param>
@@ -27,24 +27,39 @@ public static class DevelopmentChain
         ArgumentNullException.ThrowIfNull(stateMachine);
         string[] chosen = [nameof(HotStuffReplicaOptions.GenesisFile), nameof(HotStuffReplicaOptions.ConfigFile)];
         var settings = builder.Configuration.GetSection("HotStuff").GetChildren();
-        if (!builder.Environment.IsDevelopment() || DocumentHost.IsAsked
-            || settings.Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
+        if (DocumentHost.IsAsked || settings.Any(one => EnvironmentKeys.Find(one.Key, chosen) is not null))
+            return;
+
+        var files = new Files(builder.Environment.ContentRootPath);
+        if (!builder.Environment.IsDevelopment())
         {
+            builder.Services.PostConfigure<HotStuffReplicaOptions>(replica => RequireOtherChain(replica, files, builder.Environment));
             return;
         }
 
-        var files = new Files(builder.Environment.ContentRootPath);
         if (!File.Exists(files.Genesis))
             Create(files, stateMachine);
         builder.Services.PostConfigure<HotStuffClientOptions>(client =>
         {
-            // The grant stays behind when the user replaces the chain with another.
-            if (client is { GenesisFile: null, ClientKeyFile: null, GrantFile: null } && File.Exists(files.Grant)
-                && Genesis.Load(files.Genesis).Limits.Authorities?.Contains(GrantFile.Load(files.Grant).Authority.Span) == true)
-            {
+            if (client is { GenesisFile: null, ClientKeyFile: null, GrantFile: null } && IsDevelopmentChain(files))
                 (client.ClientKeyFile, client.GrantFile) = (files.Key, files.Grant);
-            }
         });
+    }
+
+    // The grant stays behind when the user replaces the chain with another.
+    private static bool IsDevelopmentChain(Files files) => File.Exists(files.Grant)
+        && Genesis.Load(files.Genesis).Limits.Authorities?.Contains(GrantFile.Load(files.Grant).Authority.Span) == true;
+
+    private static void RequireOtherChain(HotStuffReplicaOptions code, Files files, IHostEnvironment environment)
+    {
+        var namesChain = code is not { GenesisFile: null, ConfigFile: null }
+            || code.Settings.Keys.Any(key => NodeConfiguration.Find(key) == "hotstuff.genesis-file");
+        if (!namesChain && (!File.Exists(files.Genesis) || IsDevelopmentChain(files)))
+        {
+            throw new SettingsException(
+                $"{files.Genesis} is {(File.Exists(files.Genesis) ? "a development chain" : "missing")}, and the environment is "
+                + $"{environment.EnvironmentName}: give the program its chain's genesis file, or set DOTNET_ENVIRONMENT=Development");
+        }
     }
 
     private static void Create(Files files, IStateMachine machine)

@@ -65,6 +65,29 @@ public sealed class DevelopmentChainTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 
+    [Fact]
+    public void Outside_development_a_replica_starts_only_on_another_chain()
+    {
+        Assert.Contains("is missing", ProblemInProduction(), StringComparison.Ordinal);
+        Assert.Null(ProblemInProduction(replica => replica.Settings["genesis-file"] = "elsewhere.json"));
+
+        GrantOfHost();
+        Assert.Contains("is a development chain", ProblemInProduction(), StringComparison.Ordinal);
+
+        File.Delete(_directory.File("genesis.json"));
+        KeyGenerator.Create("other", replicas: 1).Genesis.Save(_directory.File("genesis.json"));
+        Assert.Null(ProblemInProduction());
+    }
+
+    private string? ProblemInProduction(Action<HotStuffReplicaOptions>? configure = null)
+    {
+        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = _directory.Path, DisableDefaults = true });
+        builder.UseDevelopmentChain(new Settlement.Ledger());
+        builder.Services.AddTypedReplica<Settlement.Ledger>(configure);
+        using var host = builder.Build();
+        return Record.Exception(() => host.Services.GetRequiredService<IOptions<HotStuffReplicaOptions>>().Value)?.Message;
+    }
+
     private string? GrantOfHost(params string[] arguments)
     {
         var builder = new HostApplicationBuilder(
