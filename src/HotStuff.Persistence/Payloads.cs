@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -24,7 +25,7 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
     ];
 
     // Lazy, so that an unknown name or a class that cannot be loaded fails each write with the reason.
-    private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Named(system, serializerName));
+    private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Named(system, serializerName!));
     private readonly Lazy<Type[]> _ownBindings = new(() => OwnBindings(system));
 
     /// <summary>Uses the plugin's setting <c>serializer</c>. Akka's default for it must not override a binding of all objects.</summary>
@@ -72,7 +73,7 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
         return (Serializer)Activator.CreateInstance(type, arguments)!;
     }
 
-    private static IEnumerable<SerializerDetails> FromSetup(ActorSystem system) =>
+    private static ImmutableHashSet<SerializerDetails> FromSetup(ActorSystem system) =>
         system.Settings.Setup.Get<SerializationSetup>().GetOrElse(null!)?.CreateSerializers((ExtendedActorSystem)system) ?? [];
 
     /// <summary>The bound types, without those of .NET and Protobuf's interface, which Akka has bound.</summary>
