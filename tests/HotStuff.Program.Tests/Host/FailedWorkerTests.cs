@@ -21,8 +21,12 @@ public sealed class FailedWorkerTests : IDisposable
             $"{Checkout.OutputOf("tests/Mistakes")}/Mistakes.dll", $"--Worker={worker}",
             "--HotStuff:KeyFile=replica-0.key", "--HotStuff:Ops:Enabled=off",
         ];
-        using var program = Process.Start(
-            new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = _directory.Path, RedirectStandardOutput = true })!;
+        using var program = TestProcess.Start(new ProcessStartInfo("dotnet", arguments)
+        {
+            WorkingDirectory = _directory.Path,
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        });
         try
         {
             Assert.Contains("Application started", await program.StandardOutput.ReadToEndAsync().Soon(), StringComparison.Ordinal);
