@@ -140,6 +140,8 @@ public sealed class StoredHistoryTests : IDisposable
     public async Task A_receipt_or_proof_proves_the_same_even_from_before_a_salvage(string name, string file)
     {
         var chain = _files.Extract(name);
+        // Remembered epochs confirm nothing from before a salvage.
+        Array.ForEach(Directory.GetFiles(chain, "*.epochs"), File.Delete);
 
         var proven = await RunAsync(chain, "verify", $"{chain}/{file}");
 
