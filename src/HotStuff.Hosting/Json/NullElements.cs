@@ -67,7 +67,7 @@ internal sealed class NullElements(IHttpContextAccessor requests)
                 _ => null,
             };
             var hasNull = declared is null ? null : SearchIn(declared);
-            var needsValue = !type.Options.RespectNullableAnnotations && member is { IsSetNullable: false, PropertyType.IsValueType: false };
+            var needsValue = !type.Options.RespectNullableAnnotations && !member.IsSetNullable && !member.PropertyType.IsValueType;
             if (member is not { Get: { } get, IsExtensionData: false } || (hasNull is null && !needsValue))
                 continue;
             type.OnDeserialized += record =>

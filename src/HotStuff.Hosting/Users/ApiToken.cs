@@ -28,8 +28,8 @@ internal sealed class ApiToken(AccessToken token)
         else if (http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
         {
             http.Response.Headers.WWWAuthenticate = Scheme;
-            return CommandProblems.Of(401, "Unauthorized", $"send the header 'Authorization: {Scheme} TOKEN', with the host's {DefaultFile}")
-                .ExecuteAsync(http);
+            const string Detail = $"send the header 'Authorization: {Scheme} TOKEN', with the token in the host's {DefaultFile}";
+            return CommandProblems.Of(401, "Unauthorized", Detail).ExecuteAsync(http);
         }
 
         return next(http);
