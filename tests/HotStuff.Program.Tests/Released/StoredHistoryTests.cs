@@ -141,7 +141,8 @@ public sealed class StoredHistoryTests : IDisposable
     {
         var chain = _files.Extract(name);
         // Remembered epochs confirm nothing from before a salvage.
-        Array.ForEach(Directory.GetFiles(chain, "*.epochs"), File.Delete);
+        if (file.StartsWith("before.", StringComparison.Ordinal))
+            Array.ForEach(Directory.GetFiles(chain, "*.epochs"), File.Delete);
 
         var proven = await RunAsync(chain, "verify", $"{chain}/{file}");
 

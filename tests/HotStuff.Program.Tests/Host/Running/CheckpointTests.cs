@@ -14,7 +14,7 @@ public sealed class CheckpointTests
             var proof = cluster.File("proof.json");
             (await cluster.RunAsync("kv", "put", "colour", "green")).Succeeded();
             var none = await cluster.RunAsync("kv", "get", "colour", "--proof", proof);
-            Assert.EndsWith("; --wait SECONDS waits for the first one", none.FailedWith(1), StringComparison.Ordinal);
+            Assert.EndsWith("; --wait 1m waits for the first one", none.FailedWith(1), StringComparison.Ordinal);
 
             Assert.Equal("green\n", (await cluster.RunAsync("kv", "get", "colour", "--proof", proof, "--wait", "60s")).Succeeded());
             (await cluster.RunAsync("kv", "put", "colour", "red")).Succeeded();
