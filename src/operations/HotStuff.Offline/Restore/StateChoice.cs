@@ -19,8 +19,7 @@ internal sealed class StateChoice
 
     public StateChoice(IReadOnlyList<ChainCopy> copies, ChainHistory history, ChainCopy? trusted, WorkProgress progress)
     {
-        // Whoever restores from a single copy has chosen to trust it, and is warned.
-        (_history, _trusted, _progress) = (history, copies is [var only] ? only : trusted, progress);
+        (_history, _trusted, _progress) = (history, trusted, progress);
         foreach (var (copy, snapshot) in copies.SelectMany(copy => copy.Snapshots, (copy, snapshot) => (copy, snapshot)))
         {
             if (CheckpointClaim.Of(history, new(snapshot.Checkpoint)) is not null)

@@ -108,6 +108,7 @@ public sealed class RestorePlanTests : IDisposable
 
         AssertHas(blocks, Plan(trusting, Chain.First, backup, Archive("whole", blocks, epochs)));
         AssertFails("only retired keys certify the state in old", () => Plan(backup, late));
+        AssertFails("only retired keys certify the state in alone", () => Plan(BackupOf("alone", blocks, epochs: epochs)));
         var plan = Plan(trusting, Chain.First, backup, late);
         AssertHas(blocks[2..], plan);
         AssertReports("warning: only retired keys", plan);
@@ -322,9 +323,9 @@ public sealed class RestorePlanTests : IDisposable
     private static Block InView(long view, Block parent, QuorumCertificate justify) =>
         Block.Create(Chain.Genesis.ChainId, parent.Epoch, new View(view), parent.Height.Next, parent.Time, default, justify, [], [], true);
 
-    private ChainCopy BackupOf(string name, List<Block> blocks, int checkpoint = 2)
+    private ChainCopy BackupOf(string name, List<Block> blocks, int checkpoint = 2, EpochChain? epochs = null)
     {
-        File.WriteAllBytes(Path.Combine(_files.Path, name), Chain.BackupOf(blocks, Chain.First, checkpoint).ToArray());
+        File.WriteAllBytes(Path.Combine(_files.Path, name), Chain.BackupOf(blocks, epochs ?? Chain.First, checkpoint).ToArray());
         return Open(name);
     }
 
