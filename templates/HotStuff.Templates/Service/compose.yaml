@@ -14,7 +14,7 @@ x-replica: &replica
   build: *build
   # The web server waits up to 30 s for open requests, and only then does the replica stop.
   stop_grace_period: 60s
-  # Restarts the program after a read that hangs (75) or overflows the stack (134). A restart policy would also undo "hotstuff kill".
+  # Restarts the program, except after a wrong setting (2) or "hotstuff kill" (137), which a restart policy would undo.
   entrypoint:
     - /bin/sh
     - -c
@@ -23,7 +23,7 @@ x-replica: &replica
       while :; do
         /app/Auctions & wait $$!
         code=$$?
-        [ $$code = 75 ] || [ $$code = 134 ] || exit $$code
+        case $$code in 2 | 137) exit $$code ;; esac
         sleep 2
       done
   depends_on:
