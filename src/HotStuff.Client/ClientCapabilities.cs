@@ -31,9 +31,6 @@ public sealed class ClientCapabilities
     /// <summary>The latest known epoch.</summary>
     internal Func<Epoch> Epoch { get; init; } = () => default;
 
-    /// <summary>The version of the rules in the latest known epoch. A client that cannot tell assumes the highest.</summary>
-    internal Func<int> RulesVersion { get; init; } = () => int.MaxValue;
-
     /// <summary>The view of the latest known restore or salvage; 0 if there is none.</summary>
     internal Func<long> History { get; init; } = () => 0;
 

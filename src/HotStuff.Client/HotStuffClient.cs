@@ -44,7 +44,6 @@ public sealed class HotStuffClient : IHotStuffClient
         Runtime = _connection.Runtime,
         Limits = () => _connection.Epochs.Latest.Limits,
         Epoch = () => _connection.Epochs.Latest.Epoch,
-        RulesVersion = () => _connection.Epochs.Latest.StateMachineVersion,
         History = () => _connection.EpochsUpTo(_connection.Links.Latest.Epoch).All
             .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.View.Number ?? 0,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),

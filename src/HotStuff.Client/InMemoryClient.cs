@@ -88,7 +88,6 @@ public sealed class InMemoryClient : IHotStuffClient
     {
         Clock = _chain.Clock,
         Limits = () => _chain.Limits,
-        RulesVersion = () => _chain.Version,
         MaxCommandBytesEver = () => MaxCommandBytes,
         Member = cancellation => Run(() => _grant is null ? null : _chain.MemberOf(_grant), cancellation),
         LastFailure = () => (_chain.Machine as IExplainedMachine)?.LastFailure,

@@ -40,7 +40,6 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Runtime = options.Runtime,
         Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
         Epoch = () => _client?.Capabilities.Epoch() ?? default,
-        RulesVersion = () => _client?.Capabilities.RulesVersion() ?? 1,
         History = () => _client?.Capabilities.History() ?? 0,
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         Member = cancellation => options.Credentials is null

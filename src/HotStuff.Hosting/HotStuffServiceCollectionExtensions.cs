@@ -132,6 +132,7 @@ public static class HotStuffServiceCollectionExtensions
             .Configure<HubOptions>(hubs => hubs.AddFilter<HubCalls>())
             .PostConfigure<Microsoft.AspNetCore.Http.Json.JsonOptions>(routes => StrictRequests.AddTo(routes.SerializerOptions))
             .PostConfigure<Microsoft.AspNetCore.Mvc.JsonOptions>(controllers => StrictRequests.AddTo(controllers.JsonSerializerOptions))
+            .Configure<JsonHubProtocolOptions>(hubs => hubs.PayloadSerializerOptions.Converters.Add(new HubCalls.KeyConverter()))
             .PostConfigure<JsonHubProtocolOptions>(hubs => StrictRequests.AddTo(hubs.PayloadSerializerOptions))
             .AddTransient<IApiDescriptionProvider, TypedApiDescriptions>();
     }

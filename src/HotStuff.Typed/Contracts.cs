@@ -17,7 +17,7 @@ public interface IQuery<TAnswer>;
 /// <remarks>The name is the member's word: replicas verify the member, and not its users.</remarks>
 public interface IUserRequest
 {
-    /// <summary>The user; null for none. A host's client sets it to the caller, or to the user of <see cref="TypedClient.As"/>.</summary>
+    /// <summary>The user; null for none. A host's client sets it to the caller, or as in <see cref="TypedClient.ForUser"/>.</summary>
     string? User { get; init; }
 }
 

@@ -40,6 +40,9 @@ public sealed class RefusedException : HotStuffException
     /// <summary>Whether another call with the same request identifier may still run.</summary>
     internal bool OtherCallMayRun { get; init; }
 
+    /// <summary>Whether the active rules could not read the request at all, as opposed to finding a gap in it.</summary>
+    internal bool IsUnknownToRules { get; init; }
+
     /// <summary>Whether the rules rejected the request with this code.</summary>
     public bool Is<TCode>(TCode code)
         where TCode : struct, Enum => Kind == RefusalKind.Refused && Code == code.ToString();

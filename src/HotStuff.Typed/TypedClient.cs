@@ -58,7 +58,7 @@ public sealed class TypedClient
 
     /// <summary>Returns a client that sends each <see cref="IUserRequest"/> for this user, as a background job must.</summary>
     /// <param name="user">The user's name in the rules; null for the member itself.</param>
-    public TypedClient As(string? user) => new(this, user);
+    public TypedClient ForUser(string? user) => new(this, user);
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
@@ -104,17 +104,21 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            query = await WithUserAsync(query, cancellationToken);
-            var bytes = BytesOf(query);
-            var read = WindowsOf(query).Queries.RunAsync(
-                () => _client.TryQueryLatestAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
-            return await read is { } latest
-                ? TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(latest.Result, query, _client).Span)
-                : (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer;
+            return await ForUserAsync(query, AskAsync);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
             throw;
+        }
+
+        async Task<TAnswer> AskAsync(IQuery<TAnswer> named)
+        {
+            var bytes = BytesOf(named);
+            var read = WindowsOf(named).Queries.RunAsync(
+                () => _client.TryQueryLatestAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
+            return await read is { } latest
+                ? TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(latest.Result, named, _client).Span)
+                : (await OrderAsync(named, withReceipt: false, cancellationToken)).Answer;
         }
     }
 
@@ -185,18 +189,22 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("query", query);
         try
         {
-            query = await WithUserAsync(query, cancellationToken);
-            var bytes = BytesOf(query);
-            var answer = await WindowsOf(query).Queries.RunAsync(
-                () => _client.QueryAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
-            // An ordered query is retried, and its blocks advance the migration.
-            return answer.Result.Span is [(byte)AnswerKind.Migrating]
-                ? (await OrderAsync(query, withReceipt: false, cancellationToken)).Answer
-                : TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
+            return await ForUserAsync(query, AskAsync);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
             throw;
+        }
+
+        async Task<TAnswer> AskAsync(IQuery<TAnswer> named)
+        {
+            var bytes = BytesOf(named);
+            var answer = await WindowsOf(named).Queries.RunAsync(
+                () => _client.QueryAsync(bytes, CancellationToken.None), DefaultPatience, cancellationToken);
+            // An ordered query is retried, and its blocks advance the migration.
+            return answer.Result.Span is [(byte)AnswerKind.Migrating]
+                ? (await OrderAsync(named, withReceipt: false, cancellationToken)).Answer
+                : TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, named, _client).Span);
         }
     }
 
@@ -296,19 +304,30 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("send", command);
         try
         {
-            command = await WithUserAsync(command, cancellation);
+            return await ForUserAsync(command, SubmitAsync);
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
+
+        async Task<(TAnswer, Receipt?)> SubmitAsync(ICommand<TAnswer> ofUser)
+        {
             var now = _clock.GetUtcNow();
             var bytes = Envelope.Command(
                 isNamed ? RequestKind.NamedCommand : RequestKind.Command,
                 isNamed ? Calls.IdOf(request!, command) : _submitter.Ids.Next(now),
                 _submitter.DeadlineAfter(now, Patience),
-                Calls.Of(command, _client));
+                Calls.Of(ofUser, _client));
             var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
-            return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span), receipt);
-        }
-        catch (Exception exception) when (span.Fail(exception))
-        {
-            throw;
+            // The first call may have run before the rules knew the name.
+            if (isNamed && answer.Span is [(byte)AnswerKind.RequestReused] && UserRequests.ForEarlierRules(ofUser) is { } nameless)
+            {
+                var first = _submitter.FindAsync(Calls.IdOf(request!, command), Calls.Of(nameless, _client), withReceipt, cancellation);
+                (answer, receipt) = await first ?? (answer, receipt);
+            }
+
+            return (TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, ofUser, _client, isNamed).Span), receipt);
         }
     }
 
@@ -319,7 +338,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            return await OrderAsync(await WithUserAsync(query, cancellation), withReceipt, cancellation);
+            return await ForUserAsync(query, named => OrderAsync(named, withReceipt, cancellation));
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -350,16 +369,8 @@ public sealed class TypedClient
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. Calls.Of(query, _client)];
 
-    private async ValueTask<T> WithUserAsync<T>(T request, CancellationToken cancellation)
-    {
-        if (request is not IUserRequest ofUser || (_namedUser is null && Users is null))
-            return request;
-        var name = _namedUser is null ? Users!.CurrentName() : _namedUser();
-        UserRequests.RequireOwn(ofUser, name);
-        // Rules that lack the property would reject a name. The client may not have seen the latest epoch yet, which a command reveals.
-        var (since, version) = (UserRequests.SinceOf(ofUser), ClientCapabilities.Of(_client).RulesVersion);
-        if (name is not null && since > version())
-            await TickAsync(cancellation);
-        return (T)UserRequests.With(ofUser, since > version() ? null : name);
-    }
+    private Task<T> ForUserAsync<TRequest, T>(TRequest request, Func<TRequest, Task<T>> send) =>
+        request is IUserRequest && (_namedUser is not null || Users is not null)
+            ? UserRequests.SendAsync(request, _namedUser is null ? Users!.CurrentName() : _namedUser(), send)
+            : send(request);
 }

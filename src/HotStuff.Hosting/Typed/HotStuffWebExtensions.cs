@@ -54,10 +54,11 @@ public static class HotStuffWebExtensions
     /// <summary>Returns a client that sends each <see cref="IUserRequest"/> for this user, as a Blazor component must.</summary>
     /// <exception cref="BadHttpRequestException">The host has no name for the user.</exception>
     /// <exception cref="InvalidOperationException">The client is not a host's.</exception>
-    public static TypedClient As(this TypedClient client, ClaimsPrincipal user)
+    public static TypedClient ForUser(this TypedClient client, ClaimsPrincipal user)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.As((client.Users ?? throw new InvalidOperationException("only a host's client can name a principal")).NameOf(user));
+        var users = client.Users ?? throw new InvalidOperationException("only a host's client can name a principal");
+        return client.ForUser(users.NameOf(user));
     }
 
     /// <summary>
@@ -126,8 +127,8 @@ public static class HotStuffWebExtensions
     /// next change. The parameter <c>afterNumber</c> starts it as <see cref="TypedClient.PositionOfAsync"/> does.
     /// </summary>
     /// <remarks>
-    /// Outside Development, the endpoint needs <c>RequireAuthorization</c>, <c>AllowAnonymous</c> or <see cref="UseApiToken"/>. A stream
-    /// ends when its credentials expire.
+    /// Outside Development, the endpoint needs a policy or a role in <c>RequireAuthorization</c>, or <c>AllowAnonymous</c>, or
+    /// <see cref="UseApiToken"/>. A stream ends when its credentials expire.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The host has neither a typed replica nor <c>AddTypedClient&lt;T&gt;</c>.</exception>
     public static IEndpointConventionBuilder MapChanges(this IEndpointRouteBuilder routes, string pattern)

@@ -14,14 +14,14 @@ internal static class StreamAccess
     // Timers have a limit of 49 days. The subscriber reconnects.
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
 
-    /// <summary>Null if the stream may begin. A fallback policy is not enough, because it usually admits every user.</summary>
+    /// <summary>Null if the stream may begin. The default and fallback policies are not enough, because they admit every user.</summary>
     public static IResult? Refusal(HttpContext http, TimeProvider time)
     {
-        if (!ApiToken.WasShown(http) && http.GetEndpoint()?.Metadata.Any(one => one is IAuthorizeData or IAllowAnonymous) != true
+        if (ApiToken.WasShown(http) != true && http.GetEndpoint()?.Metadata.Any(SaysWhoMayRead) != true
             && !http.RequestServices.GetRequiredService<IHostEnvironment>().IsDevelopment())
         {
             const string Detail = "this stream has the data of all users, so the host must say who may read it: "
-                + "with RequireAuthorization or AllowAnonymous on its endpoint, or with UseApiToken";
+                + "with a policy or a role in RequireAuthorization, with AllowAnonymous, or with UseApiToken";
             return CommandProblems.Of(403, "Denied", Detail);
         }
 
@@ -40,4 +40,7 @@ internal static class StreamAccess
             ? TimeSpan.FromSeconds(Math.Clamp(left, 0, MaxLifetime.TotalSeconds))
             : Timeout.InfiniteTimeSpan;
     }
+
+    private static bool SaysWhoMayRead(object metadata) =>
+        metadata is IAllowAnonymous or AuthorizationPolicy or IAuthorizeData { Policy.Length: > 0 } or IAuthorizeData { Roles.Length: > 0 };
 }

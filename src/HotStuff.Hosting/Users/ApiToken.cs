@@ -12,7 +12,9 @@ internal sealed class ApiToken(AccessToken token)
 
     private const string Scheme = "Bearer";
 
-    public static bool WasShown(HttpContext http) => http.Features.Get<ApiToken>() is not null;
+    /// <summary>Null if the request was not checked.</summary>
+    /// <remarks>It is an item, because SignalR keeps those for long polling, unlike features.</remarks>
+    public static bool? WasShown(HttpContext? http) => http?.Items.TryGetValue(typeof(ApiToken), out var was) == true ? (bool?)was : null;
 
     /// <exception cref="ConfigurationProblemException">The file is unusable, or cannot be created.</exception>
     public static ApiToken LoadOrCreate(string file) =>
@@ -20,12 +22,10 @@ internal sealed class ApiToken(AccessToken token)
 
     public Task CheckAsync(HttpContext http, RequestDelegate next)
     {
-        if (http.Request.Headers.Authorization is [{ } header] && header.Split(' ', 2) is [var scheme, var shown]
-            && scheme.Equals(Scheme, StringComparison.OrdinalIgnoreCase) && token.IsToken(shown.Trim()))
-        {
-            http.Features.Set(this);
-        }
-        else if (http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
+        var isShown = http.Request.Headers.Authorization is [{ } header] && header.Split(' ', 2) is [var scheme, var shown]
+            && scheme.Equals(Scheme, StringComparison.OrdinalIgnoreCase) && token.IsToken(shown.Trim());
+        http.Items[typeof(ApiToken)] = isShown;
+        if (!isShown && http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
         {
             http.Response.Headers.WWWAuthenticate = Scheme;
             const string Detail = $"send the header 'Authorization: {Scheme} TOKEN', with the token in the host's {DefaultFile}";

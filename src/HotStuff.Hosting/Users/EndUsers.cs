@@ -19,9 +19,9 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
     private const string MachinePrefix = "client_id=";
     private const int MaxLoggedRefusals = 100;
 
-    // A person's token may have a client_id too, which all users of that client share.
-    private static readonly string[] ClaimsOfPeople =
-        [ClaimTypes.Name, ClaimTypes.Email, "name", "email", "username", "user_name", "preferred_username", "auth_time", "sid"];
+    // A person's token may have a client_id too, which all users of that client share. Any further claim might describe that person.
+    private static readonly string[] ClaimsOfMachines =
+        ["iss", "aud", "exp", "nbf", "iat", "jti", "typ", "azp", "cnf", "scope", "role", "roles", ClaimTypes.Role];
 
     private readonly Func<ClaimsPrincipal, string?>? _nameOf = services.GetService<UserNaming>()?.NameOf;
     private readonly bool _hasSchemes = services.GetService<IOptions<AuthenticationOptions>>()?.Value.Schemes.Any() == true;
@@ -29,58 +29,68 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
     private readonly KnownIssuers _issuers = new(() => services.GetService<ClientConfiguration>()?.Genesis);
     private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
 
-    public string? CurrentName() => HubCalls.Current is { } call
-        ? NameOf(Find(call.User, call.Endpoint))
-        : _requests?.HttpContext is { } http
-            ? NameOf(Find(http.User, http.GetEndpoint()))
-            : throw new InvalidOperationException(
-                "outside an HTTP request or a hub method, an IUserRequest needs its user: send it with client.As(user), "
-                + "or with client.As(null) for the member itself");
+    public string? CurrentName()
+    {
+        var (user, http) = HubCalls.CurrentCaller(_requests?.HttpContext) ?? throw new InvalidOperationException(
+            "outside an HTTP request or a hub method, an IUserRequest needs its user: send it with client.ForUser(user), "
+            + "or with client.ForUser(null) for the member itself");
+        return IsMember(user, http) ? null : NameOf(user);
+    }
 
-    public string? NameOf(ClaimsPrincipal user) => NameOf(Identify(user));
+    public string NameOf(ClaimsPrincipal user)
+    {
+        var (name, _, issuer) = Identify(user);
+        return issuer is not null && _issuers.WhyNot(issuer) is { } problem ? throw Refuse(problem) : name;
+    }
 
     /// <summary>The request identifier for a caller's key. Retries depend on this text, so it must never change.</summary>
-    public string? IdentifierOf(string? key, ClaimsPrincipal? caller, Endpoint? endpoint) =>
+    public string? IdentifierOf(string? key, ClaimsPrincipal user, HttpContext? http) =>
         string.IsNullOrEmpty(key) ? null
         // With a line break, a caller could write another user's identifier.
         : key.Contains('\n', StringComparison.Ordinal) ? throw new BadHttpRequestException("A request identifier must be one line.")
-        : Find(caller, endpoint) is { } user ? $"{user.Issuer}\n{user.Name}\n{key}"
-        : key;
+        : IsMember(user, http) ? key
+        : IsAnonymous(user) && http?.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is not null ? $"\n\n{key}"
+        : $"{Identify(user).Scope}\n{key}";
 
-    private static bool IsAuthenticated(ClaimsIdentity identity) => identity.IsAuthenticated;
+    private static bool IsAnonymous(ClaimsPrincipal user) => !user.Identities.Any(identity => identity.IsAuthenticated);
 
-    private static User? UserOf(ClaimsIdentity identity)
+    private static Claim? SubjectOf(ClaimsIdentity identity) => identity.FindFirst(ClaimTypes.NameIdentifier) ?? identity.FindFirst("sub");
+
+    private static bool IsOfMachine(Claim claim) =>
+        claim.Type.StartsWith("client_", StringComparison.Ordinal) || ClaimsOfMachines.Contains(claim.Type, StringComparer.Ordinal);
+
+    private static User? ByDefault(ClaimsIdentity identity)
     {
-        if ((identity.FindFirst(ClaimTypes.NameIdentifier) ?? identity.FindFirst("sub")) is { } subject)
-            return subject.Value.StartsWith(MachinePrefix, StringComparison.Ordinal) ? null : new(subject.Value, subject.Issuer);
-        return identity.FindFirst("client_id") is { Value.Length: > 0 } client && identity.Name is null
-            && !identity.HasClaim(claim => ClaimsOfPeople.Contains(claim.Type, StringComparer.Ordinal))
-                ? new(MachinePrefix + client.Value, client.Issuer)
-                : null;
+        var (name, issuer) = SubjectOf(identity) is { } subject
+            ? (subject.Value.StartsWith(MachinePrefix, StringComparison.Ordinal) ? null : subject.Value, subject.Issuer)
+            : identity.FindFirst("client_id") is { Value.Length: > 0 } client && identity.Claims.All(IsOfMachine)
+                ? (MachinePrefix + client.Value, client.Issuer)
+                : (null, "");
+        return name is null ? null : new(name, $"{issuer}\n{name}", issuer);
     }
 
-    /// <summary>Null for an anonymous caller, where those are meant to be served.</summary>
-    private User? Find(ClaimsPrincipal? caller, Endpoint? endpoint) =>
-        caller?.Identities.Any(IsAuthenticated) != true
-        && ((!_hasSchemes && _nameOf is null) || endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is not null)
-            ? null
-            : Identify(caller);
-
-    private User Identify(ClaimsPrincipal? caller)
+    private static User ByFunction(string name, ClaimsIdentity identity)
     {
-        if (caller?.Identities.Any(IsAuthenticated) != true)
-            throw Refuse("it is anonymous, and its endpoint has neither RequireAuthorization nor AllowAnonymous");
-        var user = _nameOf is null
-            ? caller.Identities.Where(IsAuthenticated).Select(UserOf).FirstOrDefault(one => one is not null)
-            : _nameOf(caller) is { } name ? new User(name, caller.FindFirst(claim => claim.Value == name)?.Issuer) : null;
+        var issuer = (SubjectOf(identity) ?? identity.Claims.FirstOrDefault())?.Issuer;
+        return new(name, $"\n{name}", issuer is null || name.Contains(issuer, StringComparison.Ordinal) ? null : issuer);
+    }
+
+    /// <summary>The holder of the API token is the member itself, and so is every caller of a host that authenticates nobody.</summary>
+    private bool IsMember(ClaimsPrincipal user, HttpContext? http) =>
+        IsAnonymous(user) && (ApiToken.WasShown(http) ?? (!_hasSchemes && _nameOf is null));
+
+    private User Identify(ClaimsPrincipal caller)
+    {
+        if (IsAnonymous(caller))
+            throw Refuse("it is anonymous. Its endpoint must require authorization, or allow anonymous callers and use client.ForUser");
+        var identities = caller.Identities.Where(identity => identity.IsAuthenticated);
+        var user = _nameOf is null ? identities.Select(ByDefault).FirstOrDefault(one => one is not null)
+            : _nameOf(caller) is { } name ? ByFunction(name, identities.First())
+            : null;
         return !string.IsNullOrWhiteSpace(user?.Name) ? user : throw Refuse(
             (_nameOf is null ? "no claim identifies it, so pass AddEndUsers a function" : "the function of AddEndUsers gives it no name")
             + $". Its claims are {string.Join(", ", caller.Claims.Select(claim => claim.Type).Distinct(StringComparer.Ordinal))}");
     }
-
-    // An identifier includes the issuer, but a name does not.
-    private string? NameOf(User? user) =>
-        user?.Issuer is { } issuer && _issuers.WhyNot(issuer) is { } problem ? throw Refuse(problem) : user?.Name;
 
     private BadHttpRequestException Refuse(string reason)
     {
@@ -94,6 +104,7 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
     }
 
     /// <param name="Name">What the rules see.</param>
-    /// <param name="Issuer">If the name is the value of a claim, that claim's issuer, who alone keeps it unique.</param>
-    private sealed record User(string Name, string? Issuer);
+    /// <param name="Scope">What precedes the user's keys.</param>
+    /// <param name="Issuer">The issuer among whose users alone the name is unique; null if the name includes it.</param>
+    private sealed record User(string Name, string Scope, string? Issuer);
 }

@@ -6,7 +6,7 @@ namespace HotStuff.Hosting;
 
 /// <summary>
 /// The issuers whose claims a host uses as names. Two issuers may give one id to different people, so the host keeps to the first that it
-/// meets, also after a restart. An operator may add others to the file. Thread-safe.
+/// meets, also after a restart. An operator may add others to the file, or * for all. Thread-safe.
 /// </summary>
 /// <param name="genesis">The client's chain. A host on a test chain has none, and writes no file.</param>
 internal sealed class KnownIssuers(Func<Genesis?> genesis)
@@ -17,7 +17,7 @@ internal sealed class KnownIssuers(Func<Genesis?> genesis)
     /// <summary>Null if the issuer's claims may be names.</summary>
     public string? WhyNot(string issuer)
     {
-        if (_known.Contains(issuer))
+        if (Has(issuer))
             return null;
         var file = genesis() is { } chain ? Path.Combine(EpochMemory.FolderOf(chain)!, $"chain-{chain.ChainId}.issuers") : null;
         lock (_lock)
@@ -33,11 +33,13 @@ internal sealed class KnownIssuers(Func<Genesis?> genesis)
             }
         }
 
-        return _known.Contains(issuer)
+        return Has(issuer)
             ? null
             : $"its name is from the issuer '{issuer}', and could equal that of a user of '{string.Join("', '", _known)}'. Pass "
                 + $"AddEndUsers a function that includes the issuer. If equal names are the same user, add the issuer as a line to {file}";
     }
+
+    private bool Has(string issuer) => _known.Contains(issuer) || _known.Contains("*");
 
     private static string[] ReadOrCreate(string file, string issuer)
     {

@@ -27,7 +27,7 @@ public readonly record struct RequestId(string? Value)
         if (key is ['"', .., '"'])
             key = Microsoft.Net.Http.Headers.HeaderUtilities.UnescapeAsQuotedString(key).ToString();
         return new(new RequestId(key.Length > 0 && http.RequestServices is { } services
-            ? ActivatorUtilities.GetServiceOrCreateInstance<EndUsers>(services).IdentifierOf(key, http.User, http.GetEndpoint())
+            ? ActivatorUtilities.GetServiceOrCreateInstance<EndUsers>(services).IdentifierOf(key, http.User, http)
             : key.Length > 0 ? key : null));
     }
 }

@@ -10,7 +10,7 @@ internal static class Misunderstandings
 {
     public static string Explain(object request)
     {
-        var (type, json) = (request.GetType(), Envelope.JsonOf(Envelope.Call(request, TypedJson.Latest, JsonText.Utf8)).ToArray());
+        var (type, json) = (request.GetType(), JsonOf(request));
         if (ProblemOf(json, type, TypedJson.Latest) is { } problem)
             return Describe(problem);
         var needs = VersionsOf(type).Distinct().Where(version => version > 1).OrderDescending()
@@ -28,6 +28,9 @@ internal static class Misunderstandings
             + $"{(names.Length > 0 ? $" with these values of {names}" : "")}; check that this client has the same records";
     }
 
+    /// <summary>Whether the latest rules can read the request.</summary>
+    public static bool IsReadable(object request) => ProblemOf(JsonOf(request), request.GetType(), TypedJson.Latest) is null;
+
     /// <summary>The message, with the path if it lacks that, and with the cause, such as half of a surrogate pair.</summary>
     public static string Describe(Exception problem)
     {
@@ -37,6 +40,8 @@ internal static class Misunderstandings
         var cause = problem is JsonException { InnerException: InvalidOperationException inner } ? $" {inner.Message}" : "";
         return problem.Message + path + cause;
     }
+
+    private static byte[] JsonOf(object request) => Envelope.JsonOf(Envelope.Call(request, TypedJson.Latest, JsonText.Utf8)).ToArray();
 
     private static string? PartUnknownBefore(int version, byte[] json, Type type) => TypedJson.SinceOf(type) >= version
         ? (TypedJson.SinceOf(type) == version ? type.Name : null)

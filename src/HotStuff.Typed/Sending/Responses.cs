@@ -33,8 +33,7 @@ internal static class Responses
         throw (answer.IsEmpty ? default : (AnswerKind)answer.Span[0]) switch
         {
             AnswerKind.Refused => Refused(name, text, otherCallMayRun: isNamed && !isStored),
-            AnswerKind.NotUnderstood => Refusal(
-                RefusalKind.NotUnderstood, $"{name} changed nothing: {(text.Length > 0 ? text : Misunderstandings.Explain(request))}"),
+            AnswerKind.NotUnderstood => NotUnderstood(request, text),
             AnswerKind.Failed when text.Length > 0 => Refusal(RefusalKind.Failed, $"{name} failed: {text}"),
             AnswerKind.Failed => ClientCapabilities.Of(client).LastFailure() is { } cause
                 ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
@@ -45,6 +44,14 @@ internal static class Responses
             _ => (Exception)NotTyped(),
         };
     }
+
+    private static RefusedException NotUnderstood(object request, string text) => new(
+        RefusalKind.NotUnderstood,
+        nameof(RefusalKind.NotUnderstood),
+        $"{request.GetType().Name} changed nothing: {(text.Length > 0 ? text : Misunderstandings.Explain(request))}")
+    {
+        IsUnknownToRules = text.Length == 0,
+    };
 
     private static RefusedException Refused(string name, string text, bool otherCallMayRun)
     {

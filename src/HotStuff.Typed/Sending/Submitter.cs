@@ -82,6 +82,17 @@ internal sealed class Submitter(IHotStuffClient client)
         }
     }
 
+    /// <summary>The stored response of an equal command, or null. The command cannot run, because its deadline has passed.</summary>
+    public async Task<(ReadOnlyMemory<byte> Answer, Receipt? Receipt)?> FindAsync(
+        byte[] id, byte[] call, bool withReceipt, CancellationToken cancellation)
+    {
+        var expired = Envelope.Command(RequestKind.NamedCommand, id, 0, call);
+        var (status, answer, receipt) = await AttemptAsync(expired, withReceipt, cancellation);
+        return status == CommandStatus.Executed && answer.Span is not [(byte)AnswerKind.OutOfTime or (byte)AnswerKind.TooLate, ..]
+            ? (answer, receipt)
+            : null;
+    }
+
     private async ValueTask<(CommandStatus Status, ReadOnlyMemory<byte> Answer, Receipt? Receipt)> AttemptAsync(
         byte[] request, bool withReceipt, CancellationToken cancellation)
     {

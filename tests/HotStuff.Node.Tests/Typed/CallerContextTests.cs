@@ -84,6 +84,7 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => client.QueryAsync(Bytes, Height.Genesis, Token));
         await CallAsync(type, () => client.ReadWithProofAsync(Bytes, Token));
         await CallAsync(type, () => client.StatusAsync(includeDigest: false, Eventually.Deadline, Token));
+        await CallAsync(typeof(ClientCapabilities), () => client.Capabilities!.GetMemberAsync(Token));
         await CallAsync(typeof(ChainPoller), () => new ChainPoller(client).NextAsync(_ => Bytes, hasMore: false, Token));
         await CallAsync(type, () => client.DisposeAsync().AsTask());
     }

@@ -3,6 +3,9 @@ using HotStuff.Crypto;
 using HotStuff.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
 using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
@@ -52,14 +55,15 @@ public sealed class EndUserTests
     [Theory]
     [InlineData(""" "azp":"web","sid":"c3","unique_name":"Ann Lee" """, "sid")]
     [InlineData(""" "client_id":"web","user_name":"ann" """, "user_name")]
+    [InlineData(""" "client_id":"web","uid":"ann" """, "uid")]
     [InlineData(""" "sub":"client_id=billing" """, "nameidentifier")]
     [InlineData(""" "sub":" " """, "nameidentifier")]
     public async Task A_token_that_identifies_nobody_is_refused_and_the_log_names_its_claims_once(string claims, string type)
     {
         await using var host = await StartAsync();
 
-        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Keycloak},{claims}}}")));
-        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Keycloak},{claims}}}")));
+        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Duende},{claims}}}")));
+        Assert.Equal(Refused, await host.SignAsync(TokenOf($"{{{Duende},{claims}}}")));
 
         Assert.Contains(type, Assert.Single(host.Refusals), StringComparison.Ordinal);
     }
@@ -67,13 +71,14 @@ public sealed class EndUserTests
     [Fact]
     public async Task One_function_gives_the_name_and_the_keys_and_a_user_without_a_name_is_refused()
     {
-        await using var host = await StartAsync(builder => builder.Services.AddEndUsers(user => user.FindFirst("employee")?.Value));
+        await using var host = await StartAsync(builder => builder.Services.AddEndUsers(user => user.FindFirst("employee")?.Value.Trim()));
 
         Assert.Equal("1 7", await host.SignAsync(Ann, key: "order-17"));
         Assert.Equal("1 7", await host.SignAsync(TokenOf("""{"iss":"staff","employee":"7"}"""), key: "order-17"));
         Assert.Equal("2 8", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"ann","employee":"8"}"""), key: "order-17"));
         Assert.Equal(Refused, await host.SignAsync(Bob));
         Assert.Equal(Refused, await host.SignAsync(OtherAnn));
+        Assert.Equal(Refused, await host.SignAsync(TokenOf("""{"iss":"customers","sub":"eve","employee":" 7"}""")));
     }
 
     [Fact]
@@ -100,6 +105,8 @@ public sealed class EndUserTests
         Assert.Contains(file, restarted.WhyNot("customers"), StringComparison.Ordinal);
         File.AppendAllText(file, "customers \r\n");
         Assert.Null(restarted.WhyNot("customers"));
+        File.AppendAllText(file, "*");
+        Assert.Null(restarted.WhyNot("partners"));
 
         File.Delete(file);
         Directory.CreateDirectory(file);
@@ -115,10 +122,10 @@ public sealed class EndUserTests
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.SendAsync(new Sign("hello", "ann")));
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.QueryAsync(new Whoami()));
-        Assert.Equal("1 import", await host.Client.As("import").SendAsync(shared));
-        Assert.Equal("2 ", await host.Client.As(null).SendAsync(shared));
-        Assert.Equal("by ann", await host.Client.As(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
-        Assert.Throws<BadHttpRequestException>(() => host.Client.As(new ClaimsPrincipal()));
+        Assert.Equal("1 import", await host.Client.ForUser("import").SendAsync(shared));
+        Assert.Equal("2 ", await host.Client.ForUser(null).SendAsync(shared));
+        Assert.Equal("by ann", await host.Client.ForUser(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
+        Assert.Throws<BadHttpRequestException>(() => host.Client.ForUser(new ClaimsPrincipal()));
 
         await host.SignAsync(Ann, "later");
         await host.StopAsync();
@@ -141,13 +148,19 @@ public sealed class EndUserTests
     }
 
     [Fact]
-    public async Task Anonymous_callers_are_served_where_they_are_allowed_and_cannot_use_a_users_key()
+    public async Task An_anonymous_caller_is_the_member_only_in_a_host_without_authentication()
     {
-        await using var mixed = await StartAsync(
-            map: app => app.MapPost("/open", (Sign sign, RequestId id, TypedClient book) => book.SendAsync(sign, id)).AllowAnonymous());
+        await using var mixed = await StartAsync(map: app =>
+        {
+            app.MapPost("/open", (Sign sign, TypedClient book) => book.SendAsync(sign)).AllowAnonymous();
+            app.MapPost("/guest", (Sign sign, RequestId id, TypedClient book) => book.ForUser("guest").SendAsync(sign, id)).AllowAnonymous();
+            app.MapPost("/forgotten", (Sign sign, RequestId id, TypedClient book) => book.ForUser("guest").SendAsync(sign, id));
+        });
         await using var open = await StartAsync(hasTokens: false);
 
-        Assert.Equal(("1 ann", "2 "), (await mixed.SignAsync(Ann, "open", "a"), await mixed.SignAsync(token: null, "open", "a")));
+        Assert.Equal("1 guest", await mixed.Client.ForUser("guest").SendAsync(new Sign("hello"), "a"));
+        Assert.Equal("2 guest", await mixed.SignAsync(token: null, "guest", "a"));
+        Assert.Equal((Refused, Refused), (await mixed.SignAsync(token: null, "open"), await mixed.SignAsync(token: null, "forgotten", "a")));
         Assert.Equal("1 ", await open.SignAsync(token: null, "LongPolling", "a"));
         Assert.Equal(Refused, await open.SignAsync(token: null, "LongPolling", "staff\nann\na"));
     }
@@ -156,7 +169,7 @@ public sealed class EndUserTests
     public async Task The_identifier_of_a_user_never_changes()
     {
         await using var host = await StartAsync();
-        await host.Client.As("ann").SendAsync(new Sign("hello"), "staff\nann\norder-17");
+        await host.Client.ForUser("ann").SendAsync(new Sign("hello"), "staff\nann\norder-17");
 
         Assert.Equal("1 ann", await host.SignAsync(Ann, key: "order-17"));
     }
@@ -166,10 +179,30 @@ public sealed class EndUserTests
     {
         await using var chain = new InMemoryClient(new GuestBook()) { Version = 1 };
         await using var host = await StartAsync(
-            map: app => app.MapPost("/initial", (TypedClient book) => book.SendAsync(new Initial())), chain: chain);
+            map: app => app.MapPost("/initial", (RequestId id, TypedClient book) => book.SendAsync(new Initial(), id)), chain: chain);
 
         Assert.Equal(("by ", Refused), (await host.SignAsync(Ann, "initial"), await host.SignAsync(token: null, "initial")));
+        Assert.Equal(("by ", "by "), (await host.SignAsync(Ann, "initial", "a"), await host.SignAsync(Ann, "initial", "a")));
         chain.Version = 2;
-        Assert.Equal("by ann", await host.SignAsync(Ann, "initial"));
+        Assert.Equal("by ", await host.SignAsync(Ann, "initial", "a"));
+        Assert.Equal(("by ann", Refused), (await host.SignAsync(Ann, "initial"), await host.SignAsync(Bob, "initial")));
+    }
+
+    [Fact]
+    public async Task A_hub_names_nobody_in_later_work_in_a_nested_key_or_after_its_token_has_expired()
+    {
+        var time = new ManualTime();
+        time.Advance(TimeProvider.System.GetUtcNow() - time.GetUtcNow());
+        await using var host = await StartAsync(builder => builder.Services.AddSingleton<TimeProvider>(time));
+        await using var hub = await host.ConnectAsync(TokenOf("""{"iss":"staff","sub":"ann"}"""));
+
+        await hub.InvokeAsync(nameof(GuestHub.Begin));
+        await Assert.ThrowsAsync<HubException>(() => hub.InvokeAsync(nameof(GuestHub.FinishAsync)));
+        await Assert.ThrowsAsync<HubException>(() => hub.InvokeAsync(nameof(GuestHub.SignAllAsync), (string[])["staff\nbob\na"]));
+        Assert.Equal("1 ann", await hub.InvokeAsync<string>(nameof(GuestHub.SignAsync), new Sign("hello"), "a"));
+
+        time.Advance(TimeSpan.FromHours(2));
+        await Assert.ThrowsAnyAsync<Exception>(() => hub.InvokeAsync(nameof(GuestHub.SignAsync), new Sign("hello"), "b"));
+        Assert.Equal("2 ", await host.Client.ForUser(null).SendAsync(new Sign("hello")));
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Claims;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using static HotStuff.Typed.Tests.UsersHost;
@@ -24,9 +25,9 @@ public sealed class WebAccessTests : IDisposable
         await using var host = await StartAsync(environment: environment, map: app =>
         {
             app.MapChanges("/changes");
-            app.MapCopy("/copy");
+            app.MapGroup("").RequireAuthorization().MapCopy("/copy");
             app.MapChanges("/public").AllowAnonymous();
-            app.MapGroup("/users").RequireAuthorization().MapCopy("/copy");
+            app.MapGroup("/users").RequireAuthorization(AnyUser).MapCopy("/copy");
         });
 
         Assert.Equal([bare, bare, HttpStatusCode.OK, HttpStatusCode.OK], await StatusesAsync(host, Eve, "changes", "copy", "public", "users/copy"));
@@ -48,17 +49,17 @@ public sealed class WebAccessTests : IDisposable
                     http.User = new ClaimsPrincipal(http.User);
                 return next(http);
             });
-            app.MapChanges("/changes").RequireAuthorization();
-            app.MapCopy("/copy").RequireAuthorization();
+            app.MapChanges("/changes").RequireAuthorization(AnyUser);
+            app.MapCopy("/copy").RequireAuthorization(AnyUser);
         });
-        await host.Client.As("ann").SendAsync(new Sign("early"));
+        await host.Client.ForUser("ann").SendAsync(new Sign("early"));
         using var first = host.HttpOf(Eve);
         using var stream = new StreamReader(await first.GetStreamAsync(new Uri(route, UriKind.Relative)));
         var position = (await LineAsync(stream, "id: "))!["id: ".Length..];
 
         time.Advance(TimeSpan.FromMinutes(62));
         Assert.DoesNotContain("2 bob", await stream.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
-        await host.Client.As("bob").SendAsync(new Sign("late"));
+        await host.Client.ForUser("bob").SendAsync(new Sign("late"));
 
         Assert.Equal([HttpStatusCode.Unauthorized], await StatusesAsync(host, Eve, route));
         using var second = host.HttpOf(TokenOf($$"""{"iss":"staff","sub":"eve","exp":{{time.GetUtcNow().AddHours(1).ToUnixTimeSeconds()}}}"""));
@@ -75,9 +76,9 @@ public sealed class WebAccessTests : IDisposable
 
         Assert.Equal([HttpStatusCode.Unauthorized, HttpStatusCode.OK], await StatusesAsync(host, token: null, "changes", "health"));
         Assert.Equal([HttpStatusCode.OK], await StatusesAsync(host, token, "changes"));
-        foreach (var way in (string[])["route", "guests"])
+        foreach (var way in (string[])["route", "guests", "open"])
             Assert.Equal((Refused, Refused), (await host.SignAsync(token: null, way), await host.SignAsync(token[..^1], way)));
-        Assert.Equal(("1 ", "2 "), (await host.SignAsync(token), await host.SignAsync(token, "WebSockets")));
+        Assert.Equal(("1 ", "2 "), (await host.SignAsync(token), await host.SignAsync(token, "LongPolling")));
     }
 
     [Fact]
@@ -88,6 +89,8 @@ public sealed class WebAccessTests : IDisposable
 
         Assert.Contains("empty", (await Assert.ThrowsAnyAsync<HotStuffException>(StartWithTokenAsync)).Message, StringComparison.Ordinal);
     }
+
+    private static void AnyUser(AuthorizationPolicyBuilder policy) => policy.RequireAuthenticatedUser();
 
     private static async Task<List<HttpStatusCode>> StatusesAsync(UsersHost host, string? token, params string[] routes)
     {
@@ -120,6 +123,7 @@ public sealed class WebAccessTests : IDisposable
         {
             app.UseApiToken();
             app.MapChanges("/changes");
+            app.MapPost("/open", (Sign sign, TypedClient book) => book.SendAsync(sign)).AllowAnonymous();
             app.MapGet("/health", () => "").AllowAnonymous();
         },
         hasTokens: false);

@@ -17,7 +17,10 @@ namespace HotStuff.Typed.Tests;
 
 public sealed record Sign(string Text, string? User = null) : ICommand<string>, IUserRequest;
 
-public sealed record Initial([Since(2)] string? User = null) : ICommand<string>, IUserRequest;
+public sealed record Initial([Since(2)] string? User = null) : ICommand<string>, IUserRequest
+{
+    public string? User { get; init; } = User == "bob" ? throw new ArgumentException("too short", nameof(User)) : User;
+}
 
 public sealed record Whoami(string? User = null) : IQuery<string>, IUserRequest;
 
@@ -111,6 +114,14 @@ internal sealed class UsersHost(WebApplication app, LogLines log) : IAsyncDispos
         return (int)response.StatusCode is >= 400 and < 500 ? Refused : await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 
+    public async Task<HubConnection> ConnectAsync(string? token, HttpTransportType transport = HttpTransportType.WebSockets)
+    {
+        var hub = new HubConnectionBuilder()
+            .WithUrl($"{app.Urls.Single()}/hub", transport, http => http.AccessTokenProvider = () => Task.FromResult(token)).Build();
+        await hub.StartAsync();
+        return hub;
+    }
+
     /// <summary>Waits for the end of all requests.</summary>
     public Task StopAsync() => app.StopAsync();
 
@@ -122,12 +133,10 @@ internal sealed class UsersHost(WebApplication app, LogLines log) : IAsyncDispos
 
     private async Task<string> InvokeAsync(string? token, HttpTransportType transport, JsonElement sign, string? key)
     {
-        await using var hub = new HubConnectionBuilder()
-            .WithUrl($"{app.Urls.Single()}/hub", transport, http => http.AccessTokenProvider = () => Task.FromResult(token)).Build();
-        await hub.StartAsync();
+        await using var hub = await ConnectAsync(token, transport);
         try
         {
-            return await hub.InvokeAsync<string>(nameof(GuestHub.SignAsync), sign, new RequestId(key));
+            return await hub.InvokeAsync<string>(nameof(GuestHub.SignAsync), sign, key);
         }
         catch (HubException)
         {
@@ -139,6 +148,28 @@ internal sealed class UsersHost(WebApplication app, LogLines log) : IAsyncDispos
 public sealed class GuestHub(TypedClient book) : Hub
 {
     public Task<string> SignAsync(Sign sign, RequestId id) => book.SendAsync(sign, id);
+
+    public Task<string> SignAllAsync(RequestId[] ids) => book.SendAsync(new Sign("hello"), ids[0]);
+
+    /// <summary>Starts work that sends its command during the connection's next call.</summary>
+    public void Begin()
+    {
+        var go = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Context.Items["work"] = (go, WorkAsync());
+
+        async Task<string> WorkAsync()
+        {
+            await go.Task;
+            return await book.SendAsync(new Sign("hello"));
+        }
+    }
+
+    public Task<string> FinishAsync()
+    {
+        var (go, work) = ((TaskCompletionSource, Task<string>))Context.Items["work"]!;
+        go.SetResult();
+        return work;
+    }
 }
 
 [ApiController]
