@@ -65,11 +65,19 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     {
         var (isExact, history) = (index == EventIndex.ById && !isLive, store.History);
         first = Math.Max(first, isExact ? end.Deletions + 1 : 1);
-        var acrossIds = index is EventIndex.ByTag or EventIndex.All && !isLive ? new DeletionCheck(store, end.Deletions) : null;
+        DeletionCheck? acrossIds = null;
         var next = FetchAsync(first);
         while (await next is { } page)
         {
             var (covered, entries) = (page.Number(), new List<IndexEntry>());
+            if (acrossIds is null && index is EventIndex.ByTag or EventIndex.All && !isLive && covered < end.Position)
+            {
+                // One page is atomic. For more, count what follows, and start again, so that no deletion falls before the count.
+                acrossIds = new DeletionCheck(store, end.Deletions, covered, await CountAsync(covered, end, cancellation));
+                next = FetchAsync(first);
+                continue;
+            }
+
             while (page.HasMore)
             {
                 var id = page.Text();
@@ -94,6 +102,22 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
     }
 
     public InvalidOperationException Overtaken() => new($"events of {name} were deleted while they were being read; try again");
+
+    /// <summary>Counts the entries after a position without reading them. A concurrent deletion can only make the count too high.</summary>
+    private async Task<long> CountAsync(long after, IndexEnd end, CancellationToken cancellation)
+    {
+        var (count, last) = (0L, end.Position);
+        for (long step = EventLimits.Rewind; step > 0;)
+        {
+            var position = (await QueryAsync(Request(EventOperation.Rewind).Number(last).Number(step), end, cancellation)).Number();
+            if (position > after)
+                (count, last) = (count + step, position - 1);
+            else
+                step /= 2;
+        }
+
+        return count;
+    }
 
     private WireWriter Request(EventOperation operation) => StoreClient.Request(operation, name).Number((long)index);
 

@@ -154,7 +154,7 @@ public sealed class RaceTests : IAsyncLifetime
     {
         var (entity, numbers) = (await _other.RecoverAsync("a"), (string?)null);
         await entity.PersistAsync(new Tagged(new byte[300_000], ["t"]), new Tagged("x", [deleted == 2 ? "t" : "u"]), new Tagged("x", ["t"]));
-        _link.Interrupt(EventOperation.Page, () => entity.RunAsync(actor => actor.DeleteMessages(deleted)));
+        AfterFirstPage(() => entity.RunAsync(actor => actor.DeleteMessages(deleted)), isCounted: kind != "id");
         var query = kind switch
         {
             "id" => _app.Queries.CurrentEventsByPersistenceId("a", 1, 3),
@@ -165,6 +165,28 @@ public sealed class RaceTests : IAsyncLifetime
         var failure = await Record.ExceptionAsync(async () => numbers = string.Join(' ', await _app.AllAsync(query.Select(one => one.SequenceNr))));
 
         Assert.Contains(expected ?? "events of a were deleted", failure?.Message ?? numbers);
+    }
+
+    [Theory]
+    [InlineData("tag")]
+    [InlineData("events")]
+    public async Task A_current_query_survives_the_deletion_of_events_that_it_would_not_return(string kind)
+    {
+        var (hot, cold) = (await _other.RecoverAsync("hot"), await _other.RecoverAsync("cold"));
+        await hot.PersistAsync(new Tagged("x", ["t"]), new Tagged(new byte[300_000], ["t"]));
+        if (kind == "tag")
+            await hot.PersistAsync("untagged");
+        await cold.PersistAsync([.. Enumerable.Repeat(new Tagged("x", ["t"]), 37)]);
+        AfterFirstPage(async () =>
+        {
+            await hot.PersistAsync(new Tagged("after the end", ["t"]));
+            await hot.RunAsync(actor => actor.DeleteMessages(actor.LastSequenceNr));
+        });
+
+        var events = await _app.AllAsync(kind == "tag" ? _app.Queries.CurrentEventsByTag("t", null) : _app.Queries.CurrentAllEvents(null));
+
+        Assert.Equal(39, events.Count);
+        Assert.Empty((await _other.RecoverAsync("hot")).Events);
     }
 
     [Fact]
@@ -226,4 +248,12 @@ public sealed class RaceTests : IAsyncLifetime
         _store.Snapshot(state);
         return state.WrittenCount;
     }
+
+    // A query over several ids discards its first page if more follow.
+    private void AfterFirstPage(Func<Task> action, bool isCounted = true) =>
+        _link.Interrupt(EventOperation.Page, !isCounted ? action : () =>
+        {
+            _link.Interrupt(EventOperation.Page, action);
+            return Task.CompletedTask;
+        });
 }
