@@ -13,7 +13,7 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
     private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
-    private readonly Payloads _payloads = Payloads.Of(Context.System, Context.Self.Path.Name, config);
+    private readonly Payloads _payloads = Payloads.OfJournal(Context.System, Context.Self.Path.Name, config);
     private readonly RequestOrder _writes = new();
 
     // A recovery waits for both orders, but no write waits for a long deletion.

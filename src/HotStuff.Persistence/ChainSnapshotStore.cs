@@ -18,7 +18,7 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
     private readonly SnapshotRequests _requests = new(
         Context.Self,
-        Payloads.Of(Context.System, Context.Self.Path.Name, config),
+        Payloads.OfSnapshotStore(Context.System, Context.Self.Path.Name, config),
         StoreClient.Of(Context.System, config).Clock,
         config.GetTimeSpan("circuit-breaker.call-timeout"));
 

@@ -73,8 +73,8 @@ public static class HotStuffPersistence
     {
         var root = system.Settings.Config;
         var (journal, snapshots) = (PluginSections.Journal(root, journalId), PluginSections.SnapshotStore(root, snapshotStoreId));
-        Payloads.Of(system, journalId, journal).Validate();
-        Payloads.Of(system, snapshotStoreId, snapshots).Validate();
+        Payloads.OfJournal(system, journalId, journal).Validate();
+        Payloads.OfSnapshotStore(system, snapshotStoreId, snapshots).Validate();
         // The application may use neither of these two, so they need no connection.
         foreach (var path in (string[])[LeasePath, HotStuffReadJournal.Identifier])
         {

@@ -17,28 +17,29 @@ internal readonly record struct Serialized(int SerializerId, string Manifest, by
 /// <summary>Encodes events and snapshots with Akka's serializers: serializer id, manifest, bytes, adapter's manifest, padding.</summary>
 internal sealed class Payloads(ActorSystem system, string? serializerName = null)
 {
-    // Akka and Akka.Remote bind byte arrays, strings, integers and Protobuf messages to these, in every application.
-    private static readonly string[] PlainSerializers =
-    [
-        typeof(ByteArraySerializer).FullName!, "Akka.Remote.Serialization.PrimitiveSerializers",
-        "Akka.Remote.Serialization.ProtobufSerializer",
-    ];
+    private const string Bindings = "akka.actor.serialization-bindings";
 
     // Lazy, so that an unknown name or a class that cannot be loaded fails each write with the reason.
     private readonly Lazy<Serializer>? _named = string.IsNullOrEmpty(serializerName) ? null : new(() => Named(system, serializerName!));
     private readonly Lazy<Type[]> _ownBindings = new(() => OwnBindings(system));
 
-    /// <summary>Uses the plugin's setting <c>serializer</c>. Akka's default for it must not override a binding of all objects.</summary>
-    public static Payloads Of(ActorSystem system, string pluginId, Config plugin)
+    public static Payloads OfJournal(ActorSystem system, string id, Config plugin) => new(system, NameIn(system, id, plugin));
+
+    /// <summary>Snapshots hold the same data as events, so a store without a serializer uses its journal's, or the default one's.</summary>
+    public static Payloads OfSnapshotStore(ActorSystem system, string id, Config plugin)
     {
-        var own = plugin.GetString("serializer");
-        return new Payloads(system, own == "json" ? system.Settings.Config.GetString($"{pluginId}.serializer") : own);
+        var root = system.Settings.Config;
+        var inherited = new[] { id.Replace(".snapshot-store.", ".journal."), root.GetString("akka.persistence.journal.plugin") }
+            .Where(journal => !string.IsNullOrEmpty(journal))
+            .Select(journal => NameIn(system, journal, PluginSections.Journal(root, journal)));
+        return new(system, NameIn(system, id, plugin) ?? inherited.FirstOrDefault(name => name is not (null or "json")));
     }
 
-    public void Validate() => _ = _named?.Value;
+    public void Validate() => _ = (_named?.Value, _ownBindings.Value);
 
     public WireWriter Write(object value, string? adapterManifest = null, int minBytes = 0)
     {
+        Validate();
         var (serializer, manifest, bytes) = value is Serialized imported ? Convert(imported) : Serialize(value);
         var payload = new WireWriter().Number((uint)serializer).Text(manifest).Bytes(bytes).Text(adapterManifest ?? "");
         return payload.Bytes(new byte[Math.Max(0, minBytes - payload.Length)]);
@@ -66,23 +67,41 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
         if (FromSetup(system).FirstOrDefault(one => one.Alias == name) is { } own)
             return own.Serializer;
         var settings = system.Settings.Config;
-        if (Type.GetType(settings.GetString($"akka.actor.serializers.{name}") ?? "") is not { } type)
+        if (ClassOf(settings, name) is not { } type)
             throw new ConfigurationException($"the plugin's serializer is '{name}', but akka.actor.serializers has no such class");
         var options = settings.GetConfig($"akka.actor.serialization-settings.{name}");
         object[] arguments = options.IsNullOrEmpty() ? [system] : [system, options];
         return (Serializer)Activator.CreateInstance(type, arguments)!;
     }
 
+    // Akka's default for the setting must not override a binding of all objects.
+    private static string? NameIn(ActorSystem system, string id, Config plugin) =>
+        (plugin.GetString("serializer") is var own and not "json" ? own : system.Settings.Config.GetString($"{id}.serializer"))
+            is { Length: > 0 } name ? name : null;
+
     private static ImmutableHashSet<SerializerDetails> FromSetup(ActorSystem system) =>
         system.Settings.Setup.Get<SerializationSetup>().GetOrElse(null!)?.CreateSerializers((ExtendedActorSystem)system) ?? [];
 
     /// <summary>The bound types, without those of .NET and Protobuf's interface, which Akka has bound.</summary>
-    private static Type[] OwnBindings(ActorSystem system) =>
-    [
-        .. PluginSections.Keys(system.Settings.Config.GetConfig("akka.actor.serialization-bindings")).Select(Type.GetType).OfType<Type>()
-            .Concat(FromSetup(system).SelectMany(one => one.UseFor))
-            .Where(type => type.Assembly != typeof(object).Assembly && type.FullName != "Google.Protobuf.IMessage"),
-    ];
+    private static Type[] OwnBindings(ActorSystem system)
+    {
+        var (root, setup) = (system.Settings.Config, FromSetup(system));
+        var types = setup.SelectMany(one => one.UseFor).ToList();
+        foreach (var (typeName, value) in root.GetConfig(Bindings).AsEnumerable())
+        {
+            // Akka skips a binding with a typo, and then writes the type as JSON.
+            var (type, name) = (Type.GetType(typeName), value.GetString());
+            if (type is null && typeName.StartsWith("Akka.", StringComparison.Ordinal))
+                continue;
+            types.Add(type ?? throw new ConfigurationException($"{Bindings} has '{typeName}', but there is no such type"));
+            if (!setup.Any(one => one.Alias == name) && ClassOf(root, name) is null)
+                throw new ConfigurationException($"{Bindings} binds {type} to '{name}', but akka.actor.serializers has no such class");
+        }
+
+        return [.. types.Where(type => type.Assembly != typeof(object).Assembly && type.FullName != "Google.Protobuf.IMessage")];
+    }
+
+    private static Type? ClassOf(Config root, string name) => Type.GetType(root.GetString($"akka.actor.serializers.{name}") ?? "");
 
     private Serialized Serialize(object value) => Serializers.WithTransport((ExtendedActorSystem)system, () =>
     {
@@ -94,30 +113,25 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
 
     // The plugin's serializer may encrypt, so an import must not bypass it.
     private Serialized Convert(Serialized imported) => _named is not null && imported.Open(system) is var value
-        && (IsWrapped(value) || IsAkkasContainer(value) || SerializerFor(value).Identifier != imported.SerializerId)
+        && (IsWrapped(value) || AkkaEnvelopes.Contents(value).Count > 0 || SerializerFor(value).Identifier != imported.SerializerId)
             ? Serialize(value)
             : imported;
 
     private bool IsWrapped(object value) =>
         _named is not null && SnapshotWrappers.IsWrapper(value) && SerializerFor(value) is PersistenceMessageSerializer;
 
-    // Such as the events and snapshots of reliable delivery's durable queue.
-    private static bool IsAkkasContainer(object? value) =>
-        value?.GetType() is { IsGenericType: true, Namespace: { } name } && name.StartsWith("Akka.", StringComparison.Ordinal);
-
     /// <summary>Akka's serializers look only at the bindings for the application's data in their own types.</summary>
     private void RequireCovered(object value, Serializer serializer)
     {
-        if (_named is null || serializer == _named.Value || !IsAkkasContainer(value) || IsWrapped(value))
+        if (_named is null || serializer == _named.Value || !AkkaEnvelopes.IsAkkas(serializer.GetType()) || IsWrapped(value))
             return;
-        var bypassed = Array.Find(
-            value.GetType().GenericTypeArguments,
-            type => SerializerFor(type).Identifier != system.Serialization.FindSerializerForType(type).Identifier);
+        var bypassed = AkkaEnvelopes.Contents(value)
+            .FirstOrDefault(type => SerializerFor(type).Identifier != system.Serialization.FindSerializerForType(type).Identifier);
         if (bypassed is not null)
         {
             throw new ConfigurationException(
                 $"the plugin's serializer cannot reach the {bypassed} in {value.GetType().Name}; "
-                + $"bind that type to '{serializerName}' in akka.actor.serialization-bindings");
+                + $"bind that type to '{serializerName}' in {Bindings}");
         }
     }
 
@@ -132,7 +146,8 @@ internal sealed class Payloads(ActorSystem system, string? serializerName = null
             ? named
             : bound;
 
-        bool IsBoundByAkka() =>
-            PlainSerializers.Contains(bound.GetType().FullName) && !Array.Exists(_ownBindings.Value, type.IsAssignableTo);
+        // Akka binds byte arrays, strings, integers, exceptions and Protobuf messages in every application.
+        bool IsBoundByAkka() => AkkaEnvelopes.IsAkkas(bound.GetType()) && !Array.Exists(_ownBindings.Value, type.IsAssignableTo)
+            && !AkkaEnvelopes.IsAkkas(type);
     }
 }

@@ -29,6 +29,19 @@ internal static class PluginSections
     /// <summary>The keys of a section that are not Akka's.</summary>
     public static IEnumerable<string> OwnKeys(Config root, Config? plugin) => Keys(plugin).Except(Standard).Except(FallbackKeys(root));
 
+    /// <summary>The paths of serializers and HotStuff sections that no plugin reads.</summary>
+    public static IEnumerable<string> Strays(Config root, string path = "akka.persistence")
+    {
+        var section = root.GetConfig(path);
+        if (section is null || path is JournalFallback or SnapshotFallback or StoreSettings.Section || section.HasPath("class"))
+            return [];
+        return path.EndsWith(".hotstuff", StringComparison.OrdinalIgnoreCase)
+            ? [path]
+            : section.AsEnumerable().SelectMany(one => one.Value.IsObject()
+                ? Strays(root, $"{path}.{one.Key}")
+                : one.Key == "serializer" && !string.IsNullOrEmpty(one.Value.GetString()) ? [$"{path}.{one.Key}"] : []);
+    }
+
     public static bool IsChainJournal(Config? plugin) => Type.GetType(plugin?.GetString("class") ?? "") == typeof(ChainJournal);
 
     private static Config Merge(Config root, string id, string fallback) =>

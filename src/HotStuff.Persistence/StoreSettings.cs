@@ -31,6 +31,9 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
             return $"{Section}.{shared} is not a setting; this section has: {allowed}";
         if (ours.SelectMany(one => PluginSections.OwnKeys(root, one)).Except(Keys, StringComparer.Ordinal).FirstOrDefault() is { } key)
             return $"the section of a HotStuff plugin has {key}, which is not a setting; besides Akka's, it may have: {allowed}";
+        // An application that uses only the lease may configure its other plugins as it likes.
+        if (!plugins.Any(one => one?.HasPath("lease-class") is true) && PluginSections.Strays(root).FirstOrDefault() is { } stray)
+            return $"no plugin reads {stray}; use akka.persistence.journal.hotstuff or akka.persistence.snapshot-store.hotstuff";
         return hasOwnClient && this != Of(root) with { Space = Space }
             ? $"all plugins use the client of {nameof(HotStuffClientSetup)}, so remove the connection from the plugin's section"
             : null;

@@ -10,7 +10,8 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
     private const int BatchBytes = 256 * 1024;
 
     private readonly StoreClient _store = StoreClient.Of(system, PluginSections.Journal(system.Settings.Config, journalId));
-    private readonly Payloads _payloads = Payloads.Of(system, journalId, PluginSections.Journal(system.Settings.Config, journalId));
+    private readonly Payloads _payloads =
+        Payloads.OfJournal(system, journalId, PluginSections.Journal(system.Settings.Config, journalId));
     private volatile bool _isMarked;
 
     /// <summary>The replicas check this too, but do not name the event.</summary>

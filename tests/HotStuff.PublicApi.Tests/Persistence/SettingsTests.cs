@@ -1,3 +1,5 @@
+using Akka.Cluster.Sharding;
+using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Delivery;
@@ -19,11 +21,12 @@ public sealed class SettingsTests
     private readonly Tap _chain = new(new InMemoryClient(new EventStore()));
 
     [Theory]
-    [InlineData("akka.persistence.journal.hotstuff.serializer = secret", "ReplaceSnapshot")]
-    [InlineData("akka.persistence.journal-plugin-fallback.serializer = secret", "ReplaceSnapshot")]
+    [InlineData("akka.persistence.journal.hotstuff.serializer = secret", "")]
+    [InlineData("akka.persistence { journal.hotstuff.serializer = secret, snapshot-store.hotstuff.serializer = json }", "ReplaceSnapshot")]
+    [InlineData("akka.persistence.journal-plugin-fallback.serializer = secret", "")]
     [InlineData("akka.persistence.snapshot-store.hotstuff.serializer = secret", "Append")]
     [InlineData("""akka.actor.serialization-bindings { "System.Object" = secret }""", "")]
-    public async Task Each_plugin_uses_its_own_serializer_even_for_the_same_type(string setting, string readable)
+    public async Task Each_plugin_uses_its_own_serializer_and_snapshots_inherit_the_journals(string setting, string readable)
     {
         await using var app = new App(_chain, $"{Secret}\n{setting}");
         var entity = await app.RecoverAsync("a");
@@ -71,6 +74,39 @@ public sealed class SettingsTests
         Assert.DoesNotContain(_chain.Requests, one => one.Bytes.Span.IndexOf("Left"u8) >= 0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Data_inside_Akkas_envelopes_is_stored_only_with_a_binding_to_the_serializer(bool isBound)
+    {
+        var binding = isBound ? $"akka.actor.serialization-bindings {{ \"{typeof(Pair).AssemblyQualifiedName}\" = secret }}" : "";
+        await using var app = new App(_chain, ConfigurationFactory.ParseString($"{Secret}\n{binding}\nakka.persistence.journal.hotstuff.serializer = secret")
+            .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedPubSub.DefaultConfig()));
+        var (entity, data) = (await app.RecoverAsync("a"), new Pair(1, 2));
+
+        foreach (var envelope in (object[])[new ShardingEnvelope("e", data), new Publish("t", data), new Publish("t", new ShardingEnvelope("e", data))])
+        {
+            Assert.StartsWith(isBound ? "ok" : "rejected: the plugin's serializer cannot reach", await entity.PersistAsync(envelope));
+            Assert.Equal(isBound, await app.SaveAsync("b", 0, day: 1, new AtLeastOnceDeliverySnapshot(1, [new(1, app.Journal.Path, envelope)])));
+        }
+
+        Assert.Contains("System.String", await entity.PersistAsync(new ShardingEnvelope("e", "Left")));
+        Assert.Equal("ok", await entity.PersistAsync(new ShardRegion.StartEntity("e")));
+        Assert.DoesNotContain(_chain.Requests, one => one.Bytes.Span.IndexOf("Left"u8) >= 0);
+    }
+
+    [Theory]
+    [InlineData("Pair", "typo", "to 'typo'")]
+    [InlineData("Typo", "secret", "no such type")]
+    public async Task Nothing_is_stored_with_a_misspelled_binding(string type, string serializer, string reason)
+    {
+        await using var app = new App(
+            _chain, $"{Secret}\nakka.actor.serialization-bindings {{ \"HotStuff.Persistence.Tests.{type}, HotStuff.PublicApi.Tests\" = {serializer} }}");
+
+        Assert.Contains(reason, await (await app.RecoverAsync("a")).PersistAsync(new Pair(1, 2)));
+        Assert.False(await app.SaveAsync("a", 0, day: 1, new Pair(1, 2)));
+    }
+
     [Fact]
     public async Task Nothing_is_stored_with_a_misspelled_serializer()
     {
@@ -84,6 +120,10 @@ public sealed class SettingsTests
     [InlineData("hotstuff.serializer = json", "akka.persistence.hotstuff.serializer is not a setting")]
     [InlineData("journal.hotstuff.serialiser = json", "serialiser, which is not a setting")]
     [InlineData("snapshot-store.hotstuff.spaec = other", "spaec, which is not a setting")]
+    [InlineData("journal.HotStuff.serializer = json", "no plugin reads akka.persistence.journal.HotStuff")]
+    [InlineData("snapshot.hotstuff.space = other", "no plugin reads akka.persistence.snapshot.hotstuff")]
+    [InlineData("journal.serializer = json", "no plugin reads akka.persistence.journal.serializer")]
+    [InlineData("journal.hotstuf.serializer = json", "no plugin reads akka.persistence.journal.hotstuf.serializer")]
     [InlineData("journal.hotstuff.genesis-file = other.json", "HotStuffClientSetup")]
     public async Task A_setting_without_effect_fails_each_recovery(string setting, string reason)
     {
