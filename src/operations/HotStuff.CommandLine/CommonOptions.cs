@@ -80,9 +80,17 @@ internal static class CommonOptions
         }
     }
 
-    public static Genesis FindGenesis(string? genesisFile, string? directory) => genesisFile is null
-        ? new ClusterDirectory(directory ?? FindDirectory()).LoadGenesis()
-        : HotStuff.Crypto.Genesis.Load(genesisFile);
+    /// <summary>The folder of a command's chain; null if its genesis file is named instead.</summary>
+    /// <exception cref="ProblemException">Two chains could be meant.</exception>
+    public static ClusterDirectory? FindCluster(string? genesisFile, string? directory) => (genesisFile, directory) switch
+    {
+        (null, _) => new ClusterDirectory(directory ?? FindDirectory()),
+        (_, null) => null,
+        _ => throw ProblemException.Usage("--dir cannot be combined with --genesis: each of them selects the chain"),
+    };
+
+    public static Genesis FindGenesis(string? genesisFile, string? directory) =>
+        FindCluster(genesisFile, directory)?.LoadGenesis() ?? HotStuff.Crypto.Genesis.Load(genesisFile!);
 
     /// <exception cref="ProblemException">The protocol does not support this cluster size.</exception>
     public static int ReplicasOf(ParseResult arguments, Option<int> replicas, string protocol)

@@ -17,8 +17,10 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     public ParseResult Parse(string[] arguments)
     {
         var asked = commands.Where(command => arguments is [var first, ..] && command.Name == first).ToArray();
-        // The arguments of kv are users' data, which must never name a file.
-        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = arguments is ["kv", ..] ? null : ArgumentFile.TryRead };
+        // The arguments of kv are users' data, which must never name a file or be split into options.
+        var configuration = arguments is ["kv", ..]
+            ? new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false }
+            : new ParserConfiguration { ResponseFileTokenReplacer = ArgumentFile.TryRead };
         return Create(asked.Length > 0 ? asked : commands).Parse(arguments, configuration);
     }
 
@@ -54,7 +56,13 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         foreach (var entry in entries)
             root.Subcommands.Add(entry.Create());
         foreach (var option in root.Options.OfType<HelpOption>())
+        {
             option.Action = new GroupedHelp(entries);
+            // A word that begins with a slash is a key or a path.
+            option.Aliases.Remove("/h");
+            option.Aliases.Remove("/?");
+        }
+
         return root;
     }
 

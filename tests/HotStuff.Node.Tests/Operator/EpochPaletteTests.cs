@@ -45,7 +45,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_draft_can_add_an_observer_with_its_key_file()
     {
-        await LinesAsync("epoch draft --add 1 --as-observers --hosts audit.example");
+        await LinesAsync("epoch draft --add 1 --as-observers --hosts audit.example --open");
 
         var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json")).Configuration;
         Assert.Equal(Current.Committee.Members, next.Committee.Members);
@@ -264,7 +264,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task A_draft_has_new_replicas_with_keys_beside_it()
     {
-        var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --protocol chained");
+        var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --open --protocol chained");
 
         var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json"));
         Assert.Equal(

@@ -18,6 +18,8 @@ internal sealed class ReplicaMoves
 
     public IEnumerable<ReplicaId> Replicas => _targets.Keys;
 
+    public IEnumerable<string> Hosts => _targets.Values.Select(target => target.Host);
+
     /// <summary>The entries as <see cref="Parse"/> reads them.</summary>
     public IEnumerable<string> Entries =>
         _targets.Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Key.Index}={entry.Value}"));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -12,7 +13,7 @@ internal sealed class AddressesCommand : HostCommand
 
     public AddressesCommand()
         : base("addresses", "Writes a copy of the genesis file with new addresses, for nodes, commands and applications. Works offline.") =>
-        Add(_genesis, _moves.Option, _out);
+        Add(_genesis, _moves.Option, _moves.Open, _out);
 
     public override IReadOnlyList<string> Examples =>
         ["hotstuff addresses --genesis genesis.json --move 0=e.example,1=f.example,2=g.example,3=h.example:22000 --out moved.json"];
@@ -26,6 +27,7 @@ internal sealed class AddressesCommand : HostCommand
         CommonOptions.RequireWritable(_out, file);
         var genesis = Genesis.Load(arguments.GetRequiredValue(_genesis));
         var (epoch, moves) = (EpochChain.TrustedBy(genesis).Latest, genesis.Moves.Then(given));
+        _moves.CheckHosts(arguments, EpochMemory.KnownTo(genesis).Latest.Terms, genesis.Moves, given.Hosts);
         genesis.With(moves).Save(file);
 
         Console.Out.WriteLine($"{file}: chain {genesis.Chain}, id {genesis.ChainId}; use it in place of the genesis file");

@@ -122,6 +122,8 @@ internal sealed class KeygenCommand : HostCommand
         Console.Out.WriteLine(Resilience(genesis.Committee));
         foreach (var file in keyFiles)
             Console.Out.WriteLine($"{file}: private, for that replica only");
+        if (genesis.Limits.Authorities is null && !terms.IsOpen)
+            Console.Out.WriteLine("without --authorities, the chain is open to every user of this machine");
         if (replicas >= LargeCluster && !arguments.IsGiven(_terms.Signatures)
             && genesis.Committee.Resilience == Consensus.Resilience.OneThird)
         {

@@ -93,10 +93,11 @@ internal sealed class PbmCommand : HostCommand
             throw ProblemException.Usage($"{words[0]} cannot be combined with --dir, --replica or --leader: each of them selects the node");
         if (callsLeader && arguments.IsGiven(_replica))
             throw ProblemException.Usage("--leader cannot be combined with --replica: each of them selects the node");
-        var folder = new ClusterDirectory(
-            arguments.GetValue(_directory) ?? (isChosen ? CommonOptions.FindDirectory() : CommonOptions.WorkingDirectory));
+        var folder = new ClusterDirectory(CommonOptions.WorkingDirectory);
+        if (isChosen || (folder.HasCluster && !hasAddress))
+            folder = new ClusterDirectory(arguments.GetValue(_directory) ?? CommonOptions.FindDirectory());
         var tls = TlsFilesIn(folder);
-        (ReplicaId Replica, ChainId Chain)? expected = null;
+        (ReplicaId? Replica, ChainId Chain)? expected = null;
         if (hasAddress)
         {
             // Any other node, such as that of a local trial, does not know these certificates.
@@ -114,7 +115,8 @@ internal sealed class PbmCommand : HostCommand
             // Without TLS, neither a token nor a command leaves this machine unless the operator has named the host.
             var isLocal = tls is null && folder.FindToken(validator.Address.Host) is null;
             (host, port) = (isLocal ? DefaultHost : validator.Address.Host, validator.Address.Ports.Command);
-            expected = isChosen ? (validator.Replica, chain) : null;
+            // Replicas on different machines share their ports, so the local one need not be r0.
+            expected = (isChosen ? validator.Replica : null, chain);
             if (!isChosen && tls is not null)
                 (host, port) = WithoutNodeAddress((host, port), arguments.IsGiven(_trust));
         }
@@ -130,7 +132,7 @@ internal sealed class PbmCommand : HostCommand
     private async Task<int> CallAsync(
         ParseResult arguments,
         CommandEndpoint endpoint,
-        (ReplicaId Replica, ChainId Chain)? expected,
+        (ReplicaId? Replica, ChainId Chain)? expected,
         IReadOnlyList<string> command,
         CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using System.Globalization;
 
 namespace HotStuff.CommandLine;
@@ -30,7 +31,10 @@ internal sealed class GroupedHelp(IEnumerable<CommandEntry> entries) : Synchrono
         page.Lines("Usage", [$"{usage}{(command.Subcommands.Count > 0 ? " [command]" : "")} [options]"]);
         page.Table([.. Arguments(command), .. Commands(command), .. Options(command)]);
         page.Lines("Examples", command is RootCommand ? FirstSteps : (command as HostCommand)?.Examples ?? []);
-        return ExitCode.Ok;
+        // A script whose operand happens to be -h must not take the help for success.
+        return parseResult.CommandResult.Children.OfType<ArgumentResult>().Any(operand => operand.Tokens.Count > 0)
+            ? throw ProblemException.Usage("nothing was done, because help was requested; to pass a word such as -h, put -- before it")
+            : ExitCode.Ok;
     }
 
     private static Command[] PathTo(Command command) => [.. command.Parents.OfType<Command>().SelectMany(PathTo), command];

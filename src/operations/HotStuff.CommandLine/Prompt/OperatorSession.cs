@@ -13,8 +13,8 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     public CommandEndpoint Endpoint => endpoint;
 
-    /// <summary>The replica and chain that must answer at the endpoint; null accepts any node.</summary>
-    public (ReplicaId Replica, ChainId Chain)? Expected { get; init; }
+    /// <summary>The chain, and optionally its replica, that must answer at the endpoint; null accepts any node.</summary>
+    public (ReplicaId? Replica, ChainId Chain)? Expected { get; init; }
 
     /// <summary>Whether the node may sign an epoch only with a digest, or after a person has confirmed it.</summary>
     public bool Asks { get; init; }
@@ -38,7 +38,8 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
             return _client = client;
         await client.DisposeAsync();
         throw CommandProblemException.Usage(
-            $"the node at {endpoint} is not {expected.Replica} of the chain in --dir; another cluster may be using its ports");
+            $"the node at {endpoint} is not {expected.Replica?.ToString() ?? "a node"} of the folder's chain; "
+            + "another cluster may be using its ports");
     }
 
     /// <summary>Whether a command would sign an epoch that the person at the terminal has not reviewed.</summary>
@@ -122,8 +123,8 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
     }
 
     // Local clusters share their default name and ports, so only the chain id tells them apart.
-    private static bool IsExpected(CommandClient client, ReplicaId replica, ChainId chain) =>
-        client.Name == replica.ToString() && (client.ChainId is null || client.ChainId == chain.Hash.ToString());
+    private static bool IsExpected(CommandClient client, ReplicaId? replica, ChainId chain) =>
+        (replica is null || client.Name == replica.ToString()) && (client.ChainId is null || client.ChainId == chain.Hash.ToString());
 
     // The line may contain untrusted names and versions.
     private static string Shown(string line) => Console.IsOutputRedirected ? line : Printable.Of(line);

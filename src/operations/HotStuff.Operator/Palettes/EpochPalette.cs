@@ -206,6 +206,7 @@ internal static class EpochDraft
         "--base-port",
         "PORT",
         "The start of a range of 500 ports for the new replicas; by default their ports follow the existing replicas' pattern");
+    private static readonly CommandOption Open = new("-w", "--open", null, OpenChain.OptionHelp);
     private static readonly CommandOption Protocol = new(
         "-p", "--protocol", "NAME", $"The new protocol variant: {string.Join(", ", ProtocolRules.Names)}");
     private static readonly CommandOption Leaders = new(
@@ -218,7 +219,10 @@ internal static class EpochDraft
     private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Promoted, Protocol, Leaders, Version];
 
     public static CommandOption[] Options { get; } =
-        [Replaced, Added, Removed, Rotated, AsObservers, Promoted, Hosts, BasePort, Protocol, Leaders, Version, EpochPalette.VouchFor, Out];
+    [
+        Replaced, Added, Removed, Rotated, AsObservers, Promoted, Hosts, BasePort, Open, Protocol, Leaders, Version, EpochPalette.VouchFor,
+        Out,
+    ];
 
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>
     /// <exception cref="ConfigurationProblemException">A change is not possible, or a file cannot be written.</exception>
@@ -256,6 +260,8 @@ internal static class EpochDraft
             stateMachineVersion: version,
             commitments: drafted.Keys?.Commitments,
             owners: new OwnerChanges { Replacements = drafted.Replacements, VouchedFor = vouchedFor });
+        if (!arguments.Has(Open))
+            OpenChain.RequireNoExposure(current.Terms, ReplicaMoves.None, OpenChain.HostsOf(next.Configuration.Terms));
         await RequireCurrentAsync(node, current, cancellation);
         return CommandResult.Lines(
             [.. drafted.Save(file, next), .. EpochReview.Changes(current.Terms, next.Configuration.Terms, node.Founders)]);

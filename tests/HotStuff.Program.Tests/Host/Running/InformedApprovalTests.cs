@@ -154,7 +154,7 @@ public sealed class InformedApprovalTests : IAsyncLifetime
 
         var wrong = await Tool.RunAsync("pbm", "--dir", other, "hotstuff", "pause");
 
-        Assert.Contains("is not r0 of the chain in --dir", wrong.FailedWith(2), StringComparison.Ordinal);
+        Assert.Contains("is not r0 of the folder's chain", wrong.FailedWith(2), StringComparison.Ordinal);
         Assert.Contains("changes from epoch 0:", (await _cluster.RunAsync("pbm", "epoch", "draft", "-p", "basic")).Succeeded(), StringComparison.Ordinal);
     }
 

@@ -115,6 +115,72 @@ public sealed class PrintedStepTests
         """);
 
     [PlatformFact(Needs.Linux)]
+    public Task Plain_pbm_calls_only_the_chain_that_its_folder_means() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
+        says r0 hotstuff pbm hotstuff status
+        hotstuff keygen --replicas 1 --base-port $PORT --out local
+        cd local
+        fails 'another cluster may be using its ports' hotstuff pbm hotstuff kill
+        cd ..
+        fails 'both the current folder' hotstuff pbm hotstuff kill
+        says r0 hotstuff pbm --dir . hotstuff status
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task An_open_chain_leaves_this_machine_only_on_request() => RunAsync("""
+        says 'open to every user of this machine' hotstuff keygen --replicas 1 --base-port $PORT
+        fails 'add --open' hotstuff addresses --move 0=a.example --out moved.json
+        fails 'add --open' hotstuff addresses --move 7=a.example --out moved.json
+        hotstuff addresses --move 0=127.0.0.2 --out near.json
+        hotstuff addresses --move 0=a.example --out moved.json --open
+        hotstuff addresses --genesis moved.json --move 0=b.example --out again.json
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
+        fails 'add --open' hotstuff epoch draft --move 0=a.example
+        fails 'add --open' hotstuff epoch draft --add 1 --as-observers --hosts a.example
+        fails 'add --open' hotstuff epoch salvage --move 0=a.example
+        fails 'add --open' hotstuff pbm epoch draft --add 1 --hosts a.example
+        hotstuff epoch draft --move 0=a.example --open
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task The_words_of_kv_are_stored_or_the_command_fails() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
+        for word in /h '/?' /h:x -hello; do
+          hotstuff kv put "$word" "$word"
+          test "$(hotstuff kv get "$word")" = "$word"
+        done
+        fails 'nothing was done' hotstuff kv put k -h
+        fails 'nothing was done' hotstuff verify receipt.json --help
+        hotstuff kv put k -- -h
+        says '^-h$' hotstuff kv get k
+        says Usage hotstuff kv put -h
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_command_takes_its_chain_from_one_place() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        fails 'cannot be combined with --genesis' hotstuff status --dir missing --genesis genesis.json
+        fails 'cannot be combined with --genesis' hotstuff kv get a --dir . --genesis genesis.json
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_draft_does_not_swap_one_member_for_another_in_the_list_of_authorities() => RunAsync("""
+        key() { hotstuff client-key "$1" | sed -n 's/^public key: //p'; }
+        a=$(key a.key) b=$(key b.key) c=$(key c.key)
+        hotstuff keygen --replicas 1 --authorities "$a,$b" --base-port $PORT
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
+        fails 'use --replace-authority' hotstuff epoch draft --authorities "$a,$c"
+        hotstuff epoch draft --authorities "$a,$b,$c" --out more.json
+        hotstuff epoch draft --authorities "$a" --out fewer.json
+        """);
+
+    [PlatformFact(Needs.Linux)]
     public Task The_draft_that_status_prints_brings_an_older_chain_up_to_date() => RunAsync("""
         key() { hotstuff client-key "$1" | sed -n 's/^public key: //p'; }
         hotstuff keygen --replicas 1 --typed-format 2 --authorities "$(key a.key),$(key b.key)" --base-port $PORT --out 'my chain'

@@ -45,9 +45,8 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
         .SelectMany(option => (string[])[option.Name, arguments.GetResult(option)!.Tokens[^1].Value]);
 
     /// <summary>Null if the genesis file is named instead.</summary>
-    public ClusterDirectory? LocalCluster(ParseResult arguments) => arguments.GetValue(_genesis) is null
-        ? new ClusterDirectory(arguments.GetValue(_directory) ?? CommonOptions.FindDirectory())
-        : null;
+    public ClusterDirectory? LocalCluster(ParseResult arguments) =>
+        CommonOptions.FindCluster(arguments.GetValue(_genesis), arguments.GetValue(_directory));
 
     public string GenesisFile(ParseResult arguments) =>
         LocalCluster(arguments)?.GenesisFile ?? Path.GetFullPath(arguments.GetValue(_genesis)!);

@@ -63,8 +63,8 @@ internal sealed class EpochDraftCommand : HostCommand
         : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
         _current.AddTo(this);
-        Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort, _out]);
-        Add(_hsm.Option, _hsm.Adopted);
+        Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort]);
+        Add(_moves.Open, _out, _hsm.Option, _hsm.Adopted);
         Add([.. _identities.Changes, _identities.VouchFor]);
         Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);
@@ -115,17 +115,20 @@ internal sealed class EpochDraftCommand : HostCommand
         if (distributed && drafted.ObserverKeys.Count > 0)
             throw ProblemException.Usage("--add with --as-observers cannot be combined with a key ceremony; draft two epochs");
         var members = drafted.Keys;
+        var limits = _limits.ReadNext(arguments, current.Limits);
+        RequireNoSwap(current.Limits.Authorities?.Keys ?? [], limits.Authorities?.Keys ?? []);
         var next = NextEpoch.DraftWithObservers(
             current,
             drafted.Observers,
             members?.Validators,
             arguments.GetValue(_protocol),
             arguments.GetValue(_leaders),
-            owners.AddTo(_limits.ReadNext(arguments, current.Limits), current),
+            owners.AddTo(limits, current),
             arguments.GetValue(_version),
             members?.Commitments,
             owners: identities with { Founders = chain.Genesis.Founders, Replacements = drafted.Replacements });
         next = moves.ListIn(next, current);
+        _moves.CheckHosts(arguments, current.Terms, chain.Genesis.Moves, OpenChain.HostsOf(next.Configuration.Terms));
         drafted.RequireUnusedKeys([.. status.Epochs?.All ?? [], current], next);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
@@ -138,6 +141,17 @@ internal sealed class EpochDraftCommand : HostCommand
         foreach (var line in owners.Describe(file, current, next.Configuration))
             Console.Out.WriteLine(line);
         return ExitCode.Ok;
+    }
+
+    /// <summary>A new key in the list is a new member, which would not get the rows and request identifiers of the old key.</summary>
+    private static void RequireNoSwap(IReadOnlyList<string> current, IReadOnlyList<string> next)
+    {
+        if (current.Except(next, StringComparer.Ordinal).Any() && next.Except(current, StringComparer.Ordinal).Any())
+        {
+            throw ProblemException.Usage(
+                "--authorities would remove one member and add another: to give a member a new key, use --replace-authority NAME=KEY; "
+                + "to exchange members, add the new one in one epoch, and remove the old one in the next");
+        }
     }
 
     private MemberChanges ReadMemberChanges(ParseResult arguments) => new()

@@ -33,17 +33,19 @@ internal sealed class EpochSalvageCommand : FileCommand
     {
         _current.AddTo(this);
         _copies.AddTo(this);
-        Add([_out, _backup, _ignore, _moves.Option, .. _keys.All]);
+        Add([_out, _backup, _ignore, _moves.Option, _moves.Open, .. _keys.All]);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch salvage --genesis genesis.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
-        var own = OwnKnowledge.RememberedWith(_current.Read(arguments).Genesis);
+        var genesis = _current.Read(arguments).Genesis;
+        var own = OwnKnowledge.RememberedWith(genesis);
         var (proven, carried) = await ReadCopiesAsync(arguments, own, files, cancellationToken);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var current = status.Configuration;
+        _moves.CheckHosts(arguments, current.Terms, genesis.Moves, _moves.Read(arguments).Hosts);
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
         if (SalvageChoice.WhyNot(status) is { } tooFew)
             throw new ProblemException(tooFew);
