@@ -25,7 +25,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private IActorRef _watch = ActorRefs.Nobody;
     private CommandTraces? _traces;
     private HangFiles? _hangFiles;
-    private IStateBackend _backend = HeapState.Unused;
+    private IStateBackend? _backend;
     private volatile PeersSnapshot _latestPeers = PeersSnapshot.Empty;
 
     public PeersSnapshot LatestPeers => _latestPeers;
@@ -80,8 +80,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
         var state = CreateState(stateMachine);
         PrepareGuard(state.Guard, stateMachine);
-        _backend = OpenBackend(state);
-        opened.Unnamed?.Load(_backend, _store.CommittedHeight);
+        var backend = _backend = OpenBackend(state);
+        opened.Unnamed?.Load(backend, _store.CommittedHeight);
         _traces = CommandTraces.Create(settings.Traces, opened.Self, Time);
         if (stateMachine is IExplainedMachine { Labels: { } labels })
             Counters.Requests = new RequestCounters(labels);
@@ -90,16 +90,16 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var gateway = StartGateway(current, describe);
         var peers = StartPeers(current);
         var archive = StartArchive();
-        var snapshots = StartSnapshots(current, peers, archive);
-        var (executor, executorWatch) = StartExecutor(state, opened.Environment.BuildOf(stateMachine), gateway, snapshots);
+        var snapshots = StartSnapshots(current, backend, peers, archive);
+        var (executor, executorWatch) = StartExecutor(state, backend, opened.Environment.BuildOf(stateMachine), gateway, snapshots);
         Inspected = new InspectedReplica(executor, state.Inspector, _store, Time);
-        var proofs = StartProofs(current, stateMachine);
-        gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
+        var proofs = StartProofs(current, backend, stateMachine);
+        gateway.Tell(new GatewayActor.ExecutorReady(executor, proofs));
         var pacemaker = StartWatched("pacemaker", PacemakerActor.Props(Time).WithDispatcher(ConsensusSystem.ConsensusDispatcher));
-        var sync = StartSync(current, peers);
+        var sync = StartSync(current, backend, peers);
         executor.Tell(new ExecutorActor.SyncReady(sync));
         snapshots.Tell(new SnapshotActor.ExecutorReady(executor));
-        var checksums = StartChecksums(current, peers);
+        var checksums = StartChecksums(current, backend, peers);
         var crypto = StartCrypto(current, peers, sync, snapshots, checksums);
         var writer = settings.Durability == Durability.Fsync
             ? StartWatched("writer", WriterActor.Props(_store).WithDispatcher(ConsensusSystem.WriterDispatcher))
@@ -114,7 +114,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             ChangeDropped = ChangeDropped,
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
-            Backend = _backend,
+            Backend = backend,
             ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
             Peers = peers,
             Crypto = crypto,
@@ -140,7 +140,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         Consensus = StartWatched(
             "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         Gateway = gateway;
-        var served = new SyncStore(_store, _backend, genesis.ChainId);
+        var served = new SyncStore(_store, backend, genesis.ChainId);
         Backups = StartWatched("backups", BackupServerActor.Props(served, Checksums.Stored!, _epochs.Known.LimitsIn, _served, LastBackup));
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
@@ -148,14 +148,14 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     public ValueTask StopAsync() => new(opened.Environment.StopSystemAsync(_system));
 
     /// <inheritdoc cref="IStateBackend.SaveForRestart"/>
-    public void SaveState() => _backend.SaveForRestart();
+    public void SaveState() => _backend?.SaveForRestart();
 
     /// <summary>Closes the state's files. Call it after <see cref="StopAsync"/>.</summary>
     public void Dispose()
     {
         _hangFiles?.Dispose();
         Checksums.Stored!.Dispose();
-        _backend.Dispose();
+        _backend?.Dispose();
     }
 
     private ReplicatedState CreateState(IStateMachine stateMachine) =>
@@ -220,7 +220,6 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var props = GatewayActor.Props(new GatewaySetup
         {
             Chain = genesis.ChainId,
-            Format = current.Configuration.Limits.Format,
             Epoch = current.Committee.Epoch,
             Signer = current.Signer,
             Limits = current.Configuration.Limits,
@@ -259,7 +258,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return peers;
     }
 
-    private IActorRef StartSnapshots(CurrentEpoch current, IActorRef peers, Archiver? archive)
+    private IActorRef StartSnapshots(CurrentEpoch current, IStateBackend backend, IActorRef peers, Archiver? archive)
     {
         var props = SnapshotActor.Props(new SnapshotSetup
         {
@@ -268,7 +267,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Verifier = current.Verifier,
             Membership = _epochs.Known,
             Store = _store,
-            Backend = _backend,
+            Backend = backend,
             Served = _served,
             Archive = archive,
             Checksums = Checksums,
@@ -287,13 +286,13 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     }
 
     private (IActorRef Executor, IActorRef? Watch) StartExecutor(
-        ReplicatedState state, string build, IActorRef gateway, IActorRef snapshots)
+        ReplicatedState state, IStateBackend backend, string build, IActorRef gateway, IActorRef snapshots)
     {
         var setup = new ExecutorSetup
         {
             Chain = genesis.ChainId,
             State = state,
-            Backend = _backend,
+            Backend = backend,
             Unnamed = opened.Unnamed,
             HistoryBudget = Accounts.History,
             Height = _executed,
@@ -316,7 +315,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return (executor, StartWatched("hangs", ActorProps.Of(() => new ExecutorWatchActor(executor, setup, hangs))));
     }
 
-    private IActorRef StartProofs(CurrentEpoch current, IStateMachine stateMachine)
+    private IActorRef StartProofs(CurrentEpoch current, IStateBackend backend, IStateMachine stateMachine)
     {
         var props = ProofActor.Props(new ProofActor.Setup(
             stateMachine as IProvableState,
@@ -325,11 +324,11 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             current.Signer,
             _store.Snapshots,
             _epochs.Known.LimitsIn,
-            _backend));
+            backend));
         return StartWatched("proofs", props.WithDispatcher(ConsensusSystem.WriterDispatcher));
     }
 
-    private IActorRef StartSync(CurrentEpoch current, IActorRef peers)
+    private IActorRef StartSync(CurrentEpoch current, IStateBackend backend, IActorRef peers)
     {
         var props = SyncActor.Props(new SyncSetup
         {
@@ -338,7 +337,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
             Membership = _epochs.Known,
             Store = _store,
-            Backend = _backend,
+            Backend = backend,
             Served = _served,
             Peers = peers,
             Counters = Counters,
@@ -346,9 +345,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return StartWatched("sync", props.WithMailbox(ConsensusSystem.Mailbox));
     }
 
-    private IActorRef StartChecksums(CurrentEpoch current, IActorRef peers)
+    private IActorRef StartChecksums(CurrentEpoch current, IStateBackend backend, IActorRef peers)
     {
-        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _backend, peers, _epochs.Known));
+        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, backend, peers, _epochs.Known));
         return StartWatched("checksums", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
     }
 
@@ -356,11 +355,17 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     {
         var decoder = new WireDecoder(
             genesis.ChainId, replica => _epochs.Now.Table.MaySpeak(replica), _epochs.Known.LimitsIn, genesis.Limits.Largest);
-        var props = CryptoActor.Props(new CryptoActor.Setup(decoder, current.Verifier, peers, sync, snapshots, Counters)
+        var props = CryptoActor.Props(new CryptoSetup
         {
+            Decoder = decoder,
             Epoch = current.Committee.Epoch,
+            Verifier = current.Verifier,
+            Peers = peers,
+            Sync = sync,
+            Snapshots = snapshots,
             Checksums = checksums,
             Accounts = Accounts,
+            Counters = Counters,
             Time = Time,
         });
         return StartWatched(

@@ -3,9 +3,6 @@ namespace HotStuff.StateStore;
 /// <summary>A state that is only in memory. It restarts from a full snapshot, and writes its snapshots between blocks.</summary>
 internal sealed class HeapState(ReplicatedState state, ChainId chain, ISnapshotStore snapshots) : IStateBackend
 {
-    /// <summary>For the released setups of actors that do not execute blocks, and so have no state.</summary>
-    public static HeapState Unused { get; } = new(new ReplicatedState(new KeyValueStore(), new()), default, new MemorySnapshots());
-
     public Action? Failed { get; set; }
 
     public string? Damage => null;

@@ -24,7 +24,7 @@ internal sealed record DelayedEffect(TimeSpan After, Effect Effect) : Effect;
 /// trusted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ConsensusActor : UntypedActor
+public sealed class ConsensusActor : UntypedActor
 {
     private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
     private readonly long _started;
@@ -183,8 +183,8 @@ public sealed partial class ConsensusActor : UntypedActor
 
     private void ApplyHistoryQuota()
     {
-        if (_setup is { Replica.Limits.HistoryQuota: not null, Accounts: { } accounts })
-            _setup.Replica.LimitPeers(accounts.TryAcceptIntoHistory);
+        if (_setup.Replica.Limits.HistoryQuota is not null)
+            _setup.Replica.LimitPeers(_setup.Accounts.TryAcceptIntoHistory);
     }
 
     private void OnOperator(OperatorRequest request)

@@ -17,11 +17,11 @@ internal sealed record ConsensusSetup
     public required MessageVerifier Verifier { get; init; }
 
     /// <summary>Handles epoch changes.</summary>
-    public required IReplicaEpochs Epochs { get; init; }
+    public required ReplicaEpochs Epochs { get; init; }
 
-    public required IMembershipSource Membership { get; init; }
+    public required KnownEpochs Membership { get; init; }
 
-    public Action<Effect.ChangeDropped> ChangeDropped { get; init; } = _ => { };
+    public required Action<Effect.ChangeDropped> ChangeDropped { get; init; }
 
     public required DriverSettings Driver { get; init; }
 
@@ -40,9 +40,6 @@ internal sealed record ConsensusSetup
 
     public required IActorRef Pacemaker { get; init; }
 
-    /// <summary>False for the released setup, whose pacemaker may be a user's actor that only runs timers.</summary>
-    public bool PacemakerSendsComplaints { get; init; } = true;
-
     public required IActorRef Executor { get; init; }
 
     /// <summary>Takes the status inquiries for the executor; null if nothing watches the executor.</summary>
@@ -53,7 +50,7 @@ internal sealed record ConsensusSetup
     public required IActorRef Gateway { get; init; }
 
     /// <summary>The <see cref="ObserverNodeRelay"/>.</summary>
-    public IActorRef ObserverRelay { get; init; } = ActorRefs.Nobody;
+    public required IActorRef ObserverRelay { get; init; }
 
     /// <summary>The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</summary>
     public required IActorRef? Writer { get; init; }
@@ -64,13 +61,13 @@ internal sealed record ConsensusSetup
     /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
     public required Func<Replica, EffectFilter>? Misbehave { get; init; }
 
-    public PublishedReadIndex ReadIndex { get; init; } = new();
+    public required PublishedReadIndex ReadIndex { get; init; }
 
-    public PublishedRecord Record { get; init; } = new();
+    public required PublishedRecord Record { get; init; }
 
-    public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
+    public required Func<OwnerNames> Owners { get; init; }
 
-    public Accounts? Accounts { get; init; }
+    public required Accounts Accounts { get; init; }
 
     public Archiver? Archive { get; init; }
 

@@ -35,7 +35,7 @@ internal sealed class ObserverNodeRelay(IActorRef peers) : UntypedActor
 
     /// <summary>A broadcast. It counts as peer traffic, so that the mailbox bounds it.</summary>
     /// <remarks>The link of a removed observer ends only after the next epoch has begun.</remarks>
-    internal sealed record Relay(ConsensusMessage Message, IMembershipSource Membership) : IPeerTraffic
+    internal sealed record Relay(ConsensusMessage Message, KnownEpochs Membership) : IPeerTraffic
     {
         public int Size => (Message as Proposal)?.Block.Size ?? 0;
     }

@@ -11,7 +11,7 @@ namespace HotStuff.Cluster;
 /// frames are verified in parallel. It also combines shares for the consensus actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
+public sealed class CryptoActor : UntypedActor
 {
     private const int ParallelFrom = 4;
 
@@ -21,7 +21,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private readonly IActorRef _self = Context.Self;
     private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
-    private Setup _setup = setup;
+    private CryptoSetup _setup;
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private Step _certified;
@@ -33,31 +33,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private readonly Dictionary<TrafficOwner, OtherEpoch> _early = [];
     private IActorRef _consensus = ActorRefs.Nobody;
 
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Decoder">Decodes frames.</param>
-    /// <param name="Verifier">Verifies messages.</param>
-    /// <param name="Peers">Receives handshake messages.</param>
-    /// <param name="Sync">Receives catch-up requests and responses.</param>
-    /// <param name="Snapshots">Receives checkpoint shares and certificates.</param>
-    /// <param name="Counters">Counts rejections.</param>
-    public sealed record Setup(
-        WireDecoder Decoder, MessageVerifier Verifier, IActorRef Peers, IActorRef Sync, IActorRef Snapshots, NodeCounters Counters)
-    {
-        /// <summary>The verifier's epoch.</summary>
-        public Epoch Epoch { get; init; }
+    private CryptoActor(CryptoSetup setup) => _setup = setup;
 
-        /// <summary>Receives block checksums.</summary>
-        internal IActorRef Checksums { get; init; } = ActorRefs.Nobody;
-
-        /// <summary>Limits the batches that peers send; null for no limit.</summary>
-        internal Accounts? Accounts { get; init; }
-
-        /// <summary>Measures the work that each peer causes.</summary>
-        internal TimeProvider Time { get; init; } = HostRuntime.Default.Time;
-    }
-
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new CryptoActor(setup));
+    internal static Props Props(CryptoSetup setup) => ActorProps.Of(() => new CryptoActor(setup));
 
     /// <inheritdoc/>
     protected override void PreStart() => _setup.Peers.Tell(new PeersActor.Subscribe(Self));
@@ -249,7 +227,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private bool IsPaidFor(CommandSegment batch, ReplicaId peer)
     {
-        if (EpochChange.IsChange(batch) || _setup.Accounts?.TryAccept(peer, batch.Key, Price.Of(batch)) != false)
+        if (EpochChange.IsChange(batch) || _setup.Accounts.TryAccept(peer, batch.Key, Price.Of(batch)))
             return true;
         _setup.Counters.Refused(Refusal.OverBound);
         return false;

@@ -11,7 +11,7 @@ namespace HotStuff.Cluster.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientListenerOptions
 {
-    private const int ReleasedSegmentBytes = 128 * 1024;
+    private const int SmallSegmentBytes = 128 * 1024;
 
     /// <summary>Chain and number of validators, for the Welcome.</summary>
     public required Committee Committee { get; init; }
@@ -53,7 +53,7 @@ public sealed record ClientListenerOptions
     public int MaxSegmentCommands { get; init; } = 1024;
 
     /// <summary>Maximum encoded bytes of a client batch, capped by the block limit.</summary>
-    public int MaxSegmentBytes { get; init; } = ReleasedSegmentBytes;
+    public int MaxSegmentBytes { get; init; } = SmallSegmentBytes;
 
     /// <summary>Bytes of unanswered requests and unread replies at which reading from a connection pauses.</summary>
     public int MaxHeldBytes { get; init; } = 4 * 1024 * 1024;
@@ -120,8 +120,8 @@ public sealed record ClientListenerOptions
     /// </remarks>
     internal static int SegmentBytesOf(ProtocolLimits limits, int replicas) =>
         limits.Format.AllowsLargeBatches
-            ? Math.Max(ReleasedSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1))
-            : ReleasedSegmentBytes;
+            ? Math.Max(SmallSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1))
+            : SmallSegmentBytes;
 
     private int SegmentBytesIn(ProtocolLimits limits)
     {

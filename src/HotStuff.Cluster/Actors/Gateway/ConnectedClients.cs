@@ -60,7 +60,7 @@ internal sealed class ConnectedClients(GatewaySetup setup, Action<ClientId> adde
         if (connections.Count < MaxConnections)
             connections.Add(connection);
         else
-            SignedClients.Of(setup.Format).AddBeyondLimit(connections, connection);
+            SignedClients.Of(setup.Limits.Format).AddBeyondLimit(connections, connection);
     }
 
     public void Disconnect(GatewayClient client, ClientConnection connection)

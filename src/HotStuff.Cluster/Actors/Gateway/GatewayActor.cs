@@ -15,7 +15,7 @@ namespace HotStuff.Cluster;
 /// batches, and <see cref="ResultSender"/> signs the results.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GatewayActor : UntypedActor
+public sealed class GatewayActor : UntypedActor
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CreditInterval = TimeSpan.FromMilliseconds(50);
@@ -35,8 +35,9 @@ public sealed partial class GatewayActor : UntypedActor
     {
         _describeNode = setup.DescribeNode;
         _clients = new ConnectedClients(setup, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
-        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(CreateLookup(segment)));
-        _results = new ResultSender(new(setup.Chain, setup.Limits.HistoryId), setup.Format, setup.Signer, setup.Epoch, setup.Traces);
+        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(new ExecutorActor.LookUpResults(segment)));
+        _results = new ResultSender(
+            new(setup.Chain, setup.Limits.HistoryId), setup.Limits.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
         _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
         _crediting = setup.Time.CreateTimer(
@@ -44,11 +45,8 @@ public sealed partial class GatewayActor : UntypedActor
         _accounts = setup.Accounts;
     }
 
-    /// <summary>Introduces the executor, which is created after the gateway.</summary>
-    public sealed record ExecutorReady(IActorRef Executor)
-    {
-        internal IActorRef Proofs { get; init; } = ActorRefs.Nobody;
-    }
+    /// <summary>Introduces the executor and the proof actor, which are created after the gateway.</summary>
+    public sealed record ExecutorReady(IActorRef Executor, IActorRef Proofs);
 
     /// <summary>Names the next proposer. Replies pass it to clients, because commands sent there need no forwarding.</summary>
     public sealed record Proposes(ReplicaId Replica)
@@ -69,9 +67,6 @@ public sealed partial class GatewayActor : UntypedActor
 
         void IClientHandler.Retried(ClientConnection connection, CommandSegment segment) =>
             gateway.Tell(new Submitted(connection, segment, IsRetry: true));
-
-        void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query) =>
-            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
 
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
             Ask(connection, id, query, atLeast, latestDigest: null);
@@ -111,9 +106,6 @@ public sealed partial class GatewayActor : UntypedActor
     private sealed record StatusAsked(StatusInquiry Inquiry);
 
     private sealed record Disconnected(ClientConnection Connection, ClientId Client);
-
-    /// <summary>Creates the request for a batch's cached results. Only the released constructor replaces it.</summary>
-    private Func<CommandSegment, object> CreateLookup { get; } = segment => new ExecutorActor.LookUpResults(segment);
 
     /// <summary>
     /// The first actor that a <see cref="StatusInquiry"/> is sent to. The consensus actor does not exist yet during start-up.
@@ -206,7 +198,7 @@ public sealed partial class GatewayActor : UntypedActor
                 _proofs = ready.Proofs;
                 break;
             default:
-                OnReleasedMessage(message);
+                Unhandled(message);
                 break;
         }
 

@@ -4,14 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The dependencies of the <see cref="GatewayActor"/>. A <see cref="CurrentEpoch"/> replaces epoch, format, signer and limits.
-/// </summary>
+/// <summary>The dependencies of the <see cref="GatewayActor"/>. A <see cref="CurrentEpoch"/> replaces epoch, signer and limits.</summary>
 internal sealed record GatewaySetup
 {
     public required ChainId Chain { get; init; }
-
-    public required ChainFormat Format { get; init; }
 
     public required Epoch Epoch { get; init; }
 

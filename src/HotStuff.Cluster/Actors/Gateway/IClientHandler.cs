@@ -24,29 +24,18 @@ public interface IClientHandler
     void Submitted(ClientConnection connection, CommandSegment segment);
 
     /// <summary>Like <see cref="Submitted"/>, for a batch that the client has also sent to another replica.</summary>
-    internal void Retried(ClientConnection connection, CommandSegment segment) => Submitted(connection, segment);
+    void Retried(ClientConnection connection, CommandSegment segment);
 
-    /// <summary>
-    /// A client sent a query. Answer once with
-    /// <see cref="ClientConnection.TrySendQueryReply(long, Height, ReadOnlyMemory{byte}, QueryOutcome)"/>.
-    /// </summary>
-    void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query);
-
-    /// <summary>A client sent a query with a minimum height; 0 accepts any state.</summary>
-    void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) => Queried(connection, id, query);
+    /// <summary>A client sent a query. Answer once, from a state of at least the height; 0 accepts any state.</summary>
+    void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast);
 
     /// <summary>A client sent a linearizable query. The answer must be from a state of at least the height, and carry the digest.</summary>
-    internal void QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest) =>
-        connection.TrySendQueryReply(id, Height.Genesis, default, QueryOutcome.Behind);
+    void QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest);
 
     /// <summary>
     /// A client requested proofs of a key's value at the last 1 or 2 checkpoints. Answer once, like a query, with encoded <c>KeyProofs</c>.
     /// </summary>
-    void ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints)
-    {
-        ArgumentNullException.ThrowIfNull(connection);
-        connection.TrySendQueryReply(id, Height.Genesis, default, QueryOutcome.Failed);
-    }
+    void ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints);
 
     /// <summary>A client requested the status. Answer once with <see cref="ClientConnection.TrySendStatus"/>.</summary>
     void StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence);

@@ -15,7 +15,7 @@ namespace HotStuff.Cluster;
 /// each kind instead of Akka's, which allocate.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PacemakerActor : UntypedActor, IWithTimers
+public sealed class PacemakerActor : UntypedActor
 {
     // Resolution of the system's timers.
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
@@ -24,13 +24,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
     private readonly TimeProvider _time;
     private readonly Slot[] _slots;
 
-    /// <summary>Uses the system clock.</summary>
-    public PacemakerActor()
-        : this(HostRuntime.Default.Time)
-    {
-    }
-
-    /// <summary>Created by <see cref="Props(TimeProvider)"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public PacemakerActor(TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(time);
@@ -39,13 +33,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
         _slots = [.. Enum.GetValues<TimerKind>().Select(_ => new Slot(time, self))];
     }
 
-    /// <summary>Akka's timers; unused.</summary>
-    public ITimerScheduler Timers { get; set; } = null!;
-
     /// <summary>Props of the actor.</summary>
-    public static Props Props() => Props(HostRuntime.Default.Time);
-
-    /// <summary>Props of the actor with a given clock.</summary>
     public static Props Props(TimeProvider time) => Akka.Actor.Props.Create(() => new PacemakerActor(time));
 
     /// <inheritdoc/>

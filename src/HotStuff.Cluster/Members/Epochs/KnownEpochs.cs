@@ -4,18 +4,16 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>The one reference to the <see cref="Membership"/> of a node or an offline reader. Any thread may read and update it.</summary>
-internal sealed class KnownEpochs(Genesis genesis, IEnumerable<Handover> handovers) : IMembershipSource
+internal sealed class KnownEpochs(Genesis genesis, IEnumerable<Handover> handovers)
 {
     private volatile Membership _now = new(genesis, handovers);
 
-    /// <inheritdoc cref="IMembershipSource.Now"/>
+    /// <summary>Read it once for each decision, because another thread may replace it.</summary>
     public Membership Now => _now;
 
     public EpochChain Chain => _now.Chain;
 
     public OwnerNames Names => _now.Names;
-
-    IMembership IMembershipSource.Now => _now;
 
     public ProtocolLimits LimitsIn(Epoch epoch) => _now.LimitsIn(epoch);
 

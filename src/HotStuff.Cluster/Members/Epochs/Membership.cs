@@ -9,7 +9,7 @@ namespace HotStuff.Cluster;
 /// All that a node knows about who belongs to the chain. It is immutable: a transition returns another value, with a new
 /// <see cref="Table"/> and checked invariants (docs/internals/recovery-and-epochs.md, "Who may speak with which key").
 /// </summary>
-internal sealed record Membership : IMembership
+internal sealed record Membership
 {
     private readonly Genesis _genesis;
 
@@ -141,10 +141,16 @@ internal sealed record Membership : IMembership
             ? Derive(this with { Renewing = Renewing.Remove(replica) })
             : this;
 
+    /// <summary>An epoch's limits; for an unknown epoch, the largest that the chain allows.</summary>
     public ProtocolLimits LimitsIn(Epoch epoch) => Chain.Find(epoch)?.Limits ?? Latest.Limits.Largest;
 
+    /// <summary>
+    /// Whether a node has left. It stays linked for a while, but must not learn what the others do next. The latest epoch counts, because
+    /// a replica that is catching up gets today's commands while it is in an earlier one.
+    /// </summary>
     public bool HasRemoved(ReplicaId replica) => Latest.HasRemoved(replica);
 
+    /// <summary>The last block that a removed node may read, which closed its last epoch; null for any other node.</summary>
     public Height? LastHeightOf(ReplicaId replica)
     {
         var last = Latest;

@@ -37,7 +37,7 @@ internal sealed class PeerTable
     /// <summary>The nodes to keep links with, at their expected addresses. This node may be among them.</summary>
     public ImmutableArray<Validator> Linked { get; }
 
-    /// <inheritdoc cref="IMembership.Observers"/>
+    /// <summary>The past, current and proposed observers. One whose promotion is proposed counts as an invited validator.</summary>
     public ObserverNodes Observers { get; }
 
     /// <summary>Whether a message may name a replica: a past, current or proposed validator or observer.</summary>

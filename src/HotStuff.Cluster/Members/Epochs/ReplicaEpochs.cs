@@ -17,7 +17,7 @@ internal sealed class ReplicaEpochs(
     CurrentEpoch first,
     IReadOnlyList<IActorRef> informed,
     Action<CurrentEpoch> begun,
-    Action refreshPeers) : IReplicaEpochs
+    Action refreshPeers)
 {
     public const string IfRestoreMissed = "if the members confirm a restore that this node missed, move its data directory away";
 
@@ -44,6 +44,7 @@ internal sealed class ReplicaEpochs(
 
     public Func<OwnerNames> Owners { get; init; } = () => OwnerNames.None;
 
+    /// <summary>The end of the replica's epoch, if it is known already.</summary>
     public Verified<EndCertificate>? KnownEnd => factory.Known.Chain.EndOf(_current);
 
     private ReplicaChoice Choice => new(self, factory.Known.Chain)
@@ -54,6 +55,7 @@ internal sealed class ReplicaEpochs(
         Expected = Expected,
     };
 
+    /// <summary>What the operator must do if f+1 validators are in another history; otherwise null.</summary>
     public string? DisputeWith(PeersSnapshot peers) => _histories.SecondEnds(factory.Known.Chain, peers)
         .Select(second => (End: second, Witnesses: _histories.WitnessesOf(second, peers)))
         .Where(second => Choice.Judge(second.End, second.Witnesses) != SecondEnd.Unconfirmed)
@@ -61,9 +63,11 @@ internal sealed class ReplicaEpochs(
             + $"{second.End.End.Epoch.Number}: {IfRestoreMissed}")
         .FirstOrDefault();
 
+    /// <summary>Whether a snapshot is of a later epoch, and was confirmed with all that is known about that epoch's end.</summary>
     public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current
         && (factory.Known.Chain.History.EndOf(epoch) is not { } end || end.Closing == fetched.Head);
 
+    /// <summary>Begins the next epoch durably. This is rare, so it may block on the disk.</summary>
     public (Replica Replica, Effect Executed) Begin(Effect.BeginEpoch begin)
     {
         Learn(begin.Handover);
@@ -72,6 +76,7 @@ internal sealed class ReplicaEpochs(
         return (Enter(opening, begin.Certificate.Opening, begin.KnowsItsPast), new Effect.Commit([opening]));
     }
 
+    /// <summary>Enters a later epoch at one of its checkpoints.</summary>
     public (Replica Replica, Effect Executed) EnterAtCheckpoint(Block root)
     {
         var end = factory.Known.Chain.UpTo(root.Epoch).End!;
@@ -82,6 +87,7 @@ internal sealed class ReplicaEpochs(
 
     public void RefreshPeers() => refreshPeers();
 
+    /// <summary>Answers a replica in another epoch, or learns a later epoch from it.</summary>
     public void OnOther(OtherEpoch other, PeersSnapshot peers)
     {
         // It takes f+1 peers to show that a later epoch exists, and an observer does not count.
@@ -99,6 +105,8 @@ internal sealed class ReplicaEpochs(
             link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
     }
 
+    /// <summary>Handles an end of the current epoch, and asks for later ones. False if the replica must not follow it.</summary>
+    /// <remarks>The message does not prove its sender, so only the owner of its connection is a <paramref name="witness"/>.</remarks>
     public bool OnEnd(EpochEnd end, ReplicaId? witness, PeersSnapshot peers)
     {
         if (Learn(end, witness, peers))
@@ -109,6 +117,7 @@ internal sealed class ReplicaEpochs(
             : NextEpoch.TryRead(end.Handover.Change) is null && IsConfirmed(end.Handover, peers);
     }
 
+    /// <summary>Tells a peer of one restore after the other. A peer in a lost epoch may have our number, and would never ask.</summary>
     public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
     {
         var chain = factory.Known.Chain;
@@ -121,6 +130,7 @@ internal sealed class ReplicaEpochs(
         Send(peers, peer, new EpochEnd(self, end));
     }
 
+    /// <summary>Answers a peer that forwards an already completed epoch change.</summary>
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)
     {
         if (arrived.ForwardedBy is { } sender && peers.Find(sender) is { } link && _succession.AnswerTo(arrived.Segments) is { } answer)

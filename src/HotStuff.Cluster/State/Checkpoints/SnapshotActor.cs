@@ -13,7 +13,7 @@ namespace HotStuff.Cluster;
 /// different snapshot, this replica's state is wrong, and the executor replaces it with that snapshot.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotActor : UntypedActor, IWithTimers
+public sealed class SnapshotActor : UntypedActor, IWithTimers
 {
     /// <summary>Limit of uncertified snapshots. They could pile up, because Byzantine replicas may withhold shares.</summary>
     public const int MostUncertified = 2;
@@ -30,7 +30,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
     private readonly Epoch? _lostEpoch;
-    private IActorRef? _executor;
+    private IActorRef _executor = ActorRefs.Nobody;
 
     // Snapshots up to this height may be of a state that has turned out to be wrong.
     private Height? _wrongUpTo;
@@ -77,10 +77,6 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         {
             case Piece piece:
                 Sender.Tell(new PieceTaken(piece.Block.Id, StorePiece(piece)));
-                break;
-            case Taken taken:
-                StorePiece(new Piece(taken.Block, taken.Contents, IsLast: true));
-                Sender.Tell(Kept.Instance);
                 break;
             case Verified<CheckpointShare> share:
                 OnShare(share.Value);
@@ -212,7 +208,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             return;
         _differing[own.Height] = others.Count;
         if (others.Count > _setup.Committee.MaxFaulty)
-            _setup.Checksums?.MarkDiverged(own.Height, since: Unconfirmed);
+            _setup.Checksums.MarkDiverged(own.Height, since: Unconfirmed);
         if (_shares.MayAgree(own.Height, _setup.Committee.Size))
         {
             _log.Warning(
@@ -267,14 +263,12 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Stopping instead would cost the chain a vote, and before typed format 4 any reader can cause a divergence.</summary>
     private void DiscardState(CheckpointCertificate certificate)
     {
-        var problem = $"the state of this replica at height {certificate.Height.Number} is not the one that a quorum has: its disk or "
-            + "memory is faulty, it runs another state machine than the others, or its state machine is not deterministic "
-            + "(hotstuff rehearse finds the command)";
-        // Hosts that use the released setup introduce no executor.
-        if (_executor is null)
-            throw new StoreException($"{problem}; move its data directory away and start it again, and it fetches the right state");
-        _log.Error("{0}; fetching the certified state", problem);
-        _setup.Checksums?.MarkDiverged(certificate.Height, since: Unconfirmed);
+        _log.Error(
+            "the state of this replica at height {0} is not the one that a quorum has: its disk or memory is faulty, it runs another "
+            + "state machine than the others, or its state machine is not deterministic (hotstuff rehearse finds the command); "
+            + "fetching the certified state",
+            certificate.Height.Number);
+        _setup.Checksums.MarkDiverged(certificate.Height, since: Unconfirmed);
         // The wrong entries have the name of the certified ones until the fetch ends, so a restart must verify them.
         _setup.Backend.Distrust();
         // A replica that diverges at every checkpoint must still prune.
@@ -288,7 +282,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     private void Prune(Height below)
     {
-        var served = _setup.Served?.Keep() ?? [];
+        var served = _setup.Served.Keep();
         _setup.Store.Prune(served.Append(below).Min());
         _setup.Store.Snapshots.Prune(served.Append(below).Min());
         foreach (var between in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Height < below && !served.Contains(snapshot.Height)))
@@ -309,22 +303,6 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
     /// <summary>Acknowledges a piece. <paramref name="IsOver"/> means that no more are wanted.</summary>
     internal sealed record PieceTaken(BlockId Block, bool IsOver);
-
-    /// <summary>A full snapshot of the state; answered with <see cref="Kept"/> once it is on disk.</summary>
-    /// <param name="Block">The last block that the snapshot includes.</param>
-    /// <param name="Contents">The snapshot's bytes.</param>
-    public sealed record Taken(Block Block, ReadOnlySequence<byte> Contents);
-
-    /// <summary>A snapshot is on the disk.</summary>
-    public sealed class Kept
-    {
-        /// <summary>The singleton.</summary>
-        public static readonly Kept Instance = new();
-
-        private Kept()
-        {
-        }
-    }
 
     /// <summary>A verified share or certificate, which counts against its sender's mailbox capacity.</summary>
     internal sealed record FromPeer(object Verified, TrafficOwner? Owner) : IOwnedTraffic

@@ -18,20 +18,20 @@ internal sealed record SnapshotSetup
     /// <summary>Combines shares.</summary>
     public required MessageVerifier Verifier { get; init; }
 
-    public required IMembershipSource Membership { get; init; }
+    public required KnownEpochs Membership { get; init; }
 
     public required IReplicaStore Store { get; init; }
 
     public required IStateBackend Backend { get; init; }
 
     /// <summary>The checkpoints that peers are fetching, which must not be pruned.</summary>
-    public required ServedCheckpoints? Served { get; init; }
+    public required ServedCheckpoints Served { get; init; }
 
     /// <summary>Blocks must not be pruned before it has them.</summary>
     public Archiver? Archive { get; init; }
 
     /// <summary>Is told when more than f validators have another snapshot.</summary>
-    public BlockChecksums? Checksums { get; init; }
+    public required BlockChecksums Checksums { get; init; }
 
     public required IActorRef Peers { get; init; }
 }

@@ -70,7 +70,7 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
 
     /// <summary>The actor's dependencies.</summary>
     internal sealed record Setup(
-        ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers, IMembershipSource Membership);
+        ReplicaId Self, Committee Committee, BlockChecksums Own, IStateBackend Backend, IActorRef Peers, KnownEpochs Membership);
 
     /// <summary>Starts the exchange of an interval.</summary>
     internal sealed record Exchange;

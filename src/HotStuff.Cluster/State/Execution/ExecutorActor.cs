@@ -11,7 +11,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order and sends the results to the gateway. At start it replays stored blocks.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ExecutorActor : UntypedActor, IWithTimers
+public sealed class ExecutorActor : UntypedActor, IWithTimers
 {
     // Lets several answers share a message.
     private static readonly TimeSpan MinQueryPause = TimeSpan.FromMilliseconds(5);
@@ -129,7 +129,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case SnapshotActor.PieceTaken:
                 break;
             case LookUpResults lookup:
-                LookUp(lookup.Segment);
+                _queries.LookUp(lookup.Segment, Sender);
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)) { Owner = State.OwnerOf(highest.Client) });
@@ -182,7 +182,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 Sender.Tell(_digests.Complete(inquiry, digest: null));
                 break;
             default:
-                OnReleasedMessage(message);
+                Unhandled(message);
                 break;
         }
     }
@@ -192,9 +192,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _blocks.Execute();
         WakeReaders();
     }
-
-    private void LookUp(CommandSegment segment) =>
-        _queries.LookUp(segment, Sender, () => new NotExecuted(segment.Key, State.CheckRights(segment)));
 
     private void WakeReaders()
     {

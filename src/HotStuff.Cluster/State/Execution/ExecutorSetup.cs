@@ -24,13 +24,13 @@ internal sealed record ExecutorSetup
     public required ExecutedHeight Height { get; init; }
 
     /// <summary>Receives the members' usage of the history quota.</summary>
-    public HistoryBudget? HistoryBudget { get; init; }
+    public required HistoryBudget HistoryBudget { get; init; }
 
     /// <summary>Receives the checksum of each executed block.</summary>
-    public BlockChecksums? Checksums { get; init; }
+    public required BlockChecksums Checksums { get; init; }
 
     /// <summary>The <see cref="ProgramBuild"/> that runs.</summary>
-    public string? Build { get; init; }
+    public required string Build { get; init; }
 
     public required IReplicaStore Store { get; init; }
 
@@ -55,7 +55,7 @@ internal sealed record ExecutorSetup
     /// <summary>Tells other threads what they need to know of the current state.</summary>
     public void Publish()
     {
-        HistoryBudget?.Ledger = State.HistoryLedger;
+        HistoryBudget.Ledger = State.HistoryLedger;
         Height.Value = State.Height;
     }
 
@@ -64,7 +64,7 @@ internal sealed record ExecutorSetup
     public IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
     {
         var results = State.Execute(block, took);
-        Checksums?.Record(State, results);
+        Checksums.Record(State, results);
         return results;
     }
 }

@@ -14,7 +14,7 @@ namespace HotStuff.Cluster;
 /// machine fails only that query. <paramref name="scheduleRun"/> requests <see cref="AnswerNext"/> through the executor's mailbox.
 /// </remarks>
 internal sealed class QueryScheduler(
-    ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action scheduleRun)
+    ReplicatedState state, ILoggingAdapter log, NodeCounters counters, ResultBacklog backlog, Action scheduleRun)
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
@@ -55,10 +55,12 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
-    public void LookUp(CommandSegment segment, IActorRef asker, Func<object> ifNotExecuted) => Schedule(segment.Client, () =>
+    public void LookUp(CommandSegment segment, IActorRef asker) => Schedule(segment.Client, () =>
     {
         var results = state.FindResults(segment);
-        asker.Tell(results is null ? ifNotExecuted() : new ExecutorActor.Executed([results]));
+        asker.Tell(results is null
+            ? new ExecutorActor.NotExecuted(segment.Key, state.CheckRights(segment))
+            : new ExecutorActor.Executed([results]));
         backlog.Add(asker, results?.Encoded.Length ?? 0);
     });
 
@@ -168,7 +170,7 @@ internal sealed class QueryScheduler(
     /// <summary>Without an outcome, the answer tells it.</summary>
     private void Count(ExecutorActor.Ask ask, long began, RequestOutcome? outcome)
     {
-        if (counters?.Requests is { Labels: var labels } requests)
+        if (counters.Requests is { Labels: var labels } requests)
             requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
@@ -185,7 +187,7 @@ internal sealed class QueryScheduler(
 
     private void Warn(Exception exception)
     {
-        counters?.QueryFailed();
+        counters.QueryFailed();
         if (_warned is { } last && Time.GetElapsedTime(last) < BetweenWarnings)
             return;
         _warned = Time.GetTimestamp();

@@ -16,9 +16,6 @@ internal sealed class ResultBacklog
 
     public bool IsFull => _bytes >= MaxBytes;
 
-    /// <summary>Creates the request to acknowledge a number of bytes. Only the executor's released constructor replaces it.</summary>
-    public Func<long, object> CreateRequest { get; set; } = bytes => new AcknowledgeResults(bytes);
-
     /// <summary>Counts results that were just sent to the gateway.</summary>
     public void Add(IActorRef gateway, long bytes)
     {
@@ -26,7 +23,7 @@ internal sealed class ResultBacklog
         _sinceRequest += bytes;
         if (_sinceRequest < BytesPerAcknowledgement)
             return;
-        gateway.Tell(CreateRequest(_sinceRequest));
+        gateway.Tell(new AcknowledgeResults(_sinceRequest));
         _sinceRequest = 0;
     }
 

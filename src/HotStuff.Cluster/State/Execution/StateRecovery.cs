@@ -28,7 +28,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <exception cref="StoreException">The state is missing and there are no peers, or the replay differs.</exception>
     public void Start(Height committed)
     {
-        var stored = setup.Checksums?.Stored;
+        var stored = setup.Checksums.Stored;
         // A new build would otherwise be checked only by the replay after some later crash, when the old one may be gone.
         if (setup.Unnamed is null)
             setup.Backend.Start(committed, replays: stored?.Build is { } previous && previous != setup.Build);
@@ -112,7 +112,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         if (fetched is null || !setup.Backend.TryRestore(fetched.Manifest))
             return false;
         _needed = null;
-        setup.Checksums?.Reset();
+        setup.Checksums.Reset();
         return true;
     }
 }

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Serves blocks and snapshot pieces to peers, at a limited rate for each peer.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class BlockServerActor : UntypedActor, IWithTimers
+public sealed class BlockServerActor : UntypedActor, IWithTimers
 {
     /// <summary>How many requests of one peer are answered in an <see cref="Interval"/>.</summary>
     public const int AnswersPerInterval = RequestQueues<Serve>.ServedPerInterval;

@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "PostStop disposes them.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SyncActor : UntypedActor, IWithTimers
+public sealed class SyncActor : UntypedActor, IWithTimers
 {
     private readonly SyncSetup _setup;
     private readonly IActorRef _server;

@@ -15,14 +15,14 @@ internal sealed record SyncSetup
 
     public required SyncSettings Settings { get; init; }
 
-    public required IMembershipSource Membership { get; init; }
+    public required KnownEpochs Membership { get; init; }
 
     public required IReplicaStore Store { get; init; }
 
     public required IStateBackend Backend { get; init; }
 
     /// <summary>Records the checkpoints that peers are fetching.</summary>
-    public required ServedCheckpoints? Served { get; init; }
+    public required ServedCheckpoints Served { get; init; }
 
     public required IActorRef Peers { get; init; }
 

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
@@ -29,14 +28,6 @@ public sealed class WireDecoder
     /// </summary>
     internal WireDecoder(ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest) =>
         _codec = new WireCodec(chain, isKnown, limitsIn, largest);
-
-    /// <summary>Decodes a frame; false if it is malformed, unknown or out of bounds.</summary>
-    public bool TryDecode(InboundFrame frame, [NotNullWhen(true)] out PeerMessage? message, out Refusal refusal)
-    {
-        var decoded = Decode(frame, out refusal);
-        message = decoded is ProtocolMessage protocol ? InboundMessages.Wrap(protocol) : decoded;
-        return message is not null;
-    }
 
     /// <summary>Decodes a frame; null if rejected. Every message of the protocol is a <see cref="ProtocolMessage"/>.</summary>
     internal PeerMessage? Decode(InboundFrame frame, out Refusal refusal)

@@ -179,13 +179,13 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         OnSubmitted(connection, segment);
     }
 
-    void IClientHandler.Retried(ClientConnection connection, CommandSegment segment)
+    public void Retried(ClientConnection connection, CommandSegment segment)
     {
         _retries.Enqueue(segment);
         Submitted(connection, segment);
     }
 
-    public void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query)
+    public void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast)
     {
         try
         {
@@ -202,7 +202,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         }
     }
 
-    void IClientHandler.QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest)
+    public void QueriedLatest(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString digest)
     {
         if (OnQuery(query) is not var (height, result))
             return;

@@ -104,7 +104,7 @@ public sealed class ProofActorTests : ActorTests
 
     private IActorRef Start(IProvableState? state) => Sys.ActorOf(ProofActor.Props(new ProofActor.Setup(
         state, Validators.Genesis.ChainId, Epoch.Genesis, Validators.Signers[0], _store.Snapshots, _ => Validators.Genesis.Limits,
-        StateStore.HeapState.Unused)));
+        Setups.EmptyState(TestValidators.Four.Genesis))));
 
     private KeyProofs Ask(IActorRef actor, int checkpoints = 1)
     {

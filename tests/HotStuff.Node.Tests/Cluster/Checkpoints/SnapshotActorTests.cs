@@ -31,7 +31,7 @@ public sealed class SnapshotActorTests : ActorTests
     {
         Take(10);
         Assert.Equal(new Height(10), Assert.Single(_store.Snapshots.All).Height);
-        ExpectMsg<SnapshotActor.Kept>();
+        ExpectMsg(new SnapshotActor.PieceTaken(_blocks[9].Id, IsOver: true));
         foreach (var peer in _peers[1..])
         {
             var share = Sent<InboundCheckpointShare>(peer).Message;
@@ -71,7 +71,7 @@ public sealed class SnapshotActorTests : ActorTests
         var lost = _blocks[9];
         var salvage = Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
 
-        _actor.Tell(new SnapshotActor.Taken(salvage, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
+        _actor.Tell(new SnapshotActor.Piece(salvage, new ReadOnlySequence<byte>(Contents(10, 1)), IsLast: true), TestActor);
 
         Assert.Single(_store.Snapshots.All);
         _peers[1].ExpectNoMsg(TimeSpan.Zero);
@@ -162,31 +162,19 @@ public sealed class SnapshotActorTests : ActorTests
         Assert.Equal(new Height(10), store.OldestHeight);
     }
 
-    [Fact]
-    public void A_quorum_with_another_state_stops_a_node_without_an_executor()
-    {
-        var actor = Sys.ActorOf(Props(_store));
-        Watch(actor);
-        Take(10, actor);
-        ExpectMsg<SnapshotActor.Kept>();
-        foreach (var peer in new[] { 1, 2, 3 })
-            actor.Tell(ShareOf(peer, 10, contents: 2));
-        ExpectMsg<Terminated>();
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_certificate_of_an_abandoned_history_or_of_retired_keys_does_not_stop_the_node(bool hasEnded)
+    public void A_certificate_of_an_abandoned_history_or_of_retired_keys_does_not_discard_the_state(bool hasEnded)
     {
         var (genesis, lost, epochs) = (Validators.Genesis, _blocks[9], EpochChain.Of(Validators.Genesis));
         var own = hasEnded ? lost : Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
-        var history = (hasEnded ? epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers) : epochs).History;
+        var known = hasEnded ? epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers) : epochs;
         using var store = new MemoryStore(genesis.ChainId);
         store.Commit([.. _blocks.Take(9), own]);
-        var setup = new SnapshotActor.Setup(genesis.Committee, Validators.Signers[0], _verifier, store, genesis.Limits, CreateTestProbe());
-        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { Membership = new FixedMembership(setup.Limits) { History = history } }));
-        actor.Tell(new SnapshotActor.Taken(own, new ReadOnlySequence<byte>(Contents(10, 1))), TestActor);
+        var setup = Setup(store) with { Membership = new KnownEpochs(genesis, known.Since(Epoch.Genesis)) };
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup));
+        actor.Tell(new SnapshotActor.Piece(own, new ReadOnlySequence<byte>(Contents(10, 1)), IsLast: true), TestActor);
         var shares = Enumerable.Range(1, 3).Select(peer => ShareOf(peer, 10, contents: 2)).ToList();
 
         // Unlike Tell, Receive lets exceptions through.
@@ -216,7 +204,7 @@ public sealed class SnapshotActorTests : ActorTests
         Sys.EventStream.Subscribe(TestActor, typeof(LogEvent));
         var actor = Start();
         Take(10, actor);
-        ExpectMsg<SnapshotActor.Kept>();
+        ExpectMsg(new SnapshotActor.PieceTaken(_blocks[9].Id, IsOver: true));
         actor.Tell(ShareOf(1, 10, contents: 2));
         Assert.StartsWith("after block 10 the state of r1 is not that of this replica", ExpectMsg<Warning>().Message.ToString(), StringComparison.Ordinal);
         actor.Tell(ShareOf(2, 10, contents: 3));
@@ -230,9 +218,7 @@ public sealed class SnapshotActorTests : ActorTests
     public void When_more_than_f_replicas_have_another_snapshot_the_replica_has_diverged()
     {
         var checksums = new BlockChecksums();
-        var setup = new SnapshotActor.Setup(
-            Validators.Genesis.Committee, Validators.Signers[0], _verifier, _store, Validators.Genesis.Limits, CreateTestProbe());
-        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { Checksums = checksums }));
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(Setup(_store) with { Checksums = checksums }));
         Take(10, actor);
 
         actor.Tell(ShareOf(1, 10, contents: 2));
@@ -302,16 +288,16 @@ public sealed class SnapshotActorTests : ActorTests
 
     private IActorRef Start(MemoryStore? store = null, IReplicaSigner? signer = null)
     {
-        var actor = ActorOfAsTestActorRef<SnapshotActor>(Props(store ?? _store, signer));
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(Setup(store ?? _store, signer)));
         actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(peer => Proven(peer, _peers[peer]))]));
         return actor;
     }
 
-    private Props Props(MemoryStore store, IReplicaSigner? signer = null) => SnapshotActor.Props(new SnapshotActor.Setup(
-        Validators.Genesis.Committee, signer ?? Validators.Signers[0], _verifier, store, Validators.Genesis.Limits, CreateTestProbe()));
+    private static SnapshotSetup Setup(MemoryStore store, IReplicaSigner? signer = null) =>
+        Setups.Snapshots(Validators.Genesis, signer ?? Validators.Signers[0], store);
 
     private void Take(int height, IActorRef? actor = null) =>
-        (actor ?? _actor).Tell(new SnapshotActor.Taken(_blocks[height - 1], new ReadOnlySequence<byte>(Contents(height, 1))), TestActor);
+        (actor ?? _actor).Tell(new SnapshotActor.Piece(_blocks[height - 1], new ReadOnlySequence<byte>(Contents(height, 1)), IsLast: true), TestActor);
 
     private Verified<CheckpointShare> ShareOf(int replica, int height, int contents = 1)
     {

@@ -119,7 +119,7 @@ public sealed class ChangePusherTests : ActorTests
     {
         var limits = Crypto.ChainOptions.Default.Limits with { Authorities = authorities };
         _state = new ReplicatedState(machine, limits, default, (_, _, _) => true);
-        _queries = new QueryScheduler(_state, Sys.Log, counters: null, new ResultBacklog(), () => { }) { Time = _time };
+        _queries = new QueryScheduler(_state, Sys.Log, new NodeCounters(), new ResultBacklog(), () => { }) { Time = _time };
         _pusher = new ChangePusher(_state, _queries, new ResultBacklog(), TestActor, TestActor);
     }
 

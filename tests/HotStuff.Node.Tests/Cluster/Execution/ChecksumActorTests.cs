@@ -12,7 +12,7 @@ public sealed class ChecksumActorTests : ActorTests
         var own = new BlockChecksums();
         own.Add(new Height(1), default);
         var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(
-            new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, StateStore.HeapState.Unused, ActorRefs.Nobody, NamedKeys.Knowing(""))));
+            new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Setups.EmptyState(TestValidators.Four.Genesis), ActorRefs.Nobody, NamedKeys.Knowing(""))));
         actor.Tell(Changed([Proven(1, older) with { Features = LinkFeatures.Lanes }, Proven(2, newer) with { Features = LinkFeatures.Checksums }]));
 
         actor.Tell(new ChecksumActor.Exchange());
@@ -27,7 +27,7 @@ public sealed class ChecksumActorTests : ActorTests
         var (removed, staying) = (CreateTestProbe(), CreateTestProbe());
         var own = new BlockChecksums();
         own.Add(new Height(1), default);
-        var setup = new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, StateStore.HeapState.Unused, ActorRefs.Nobody, NamedKeys.Knowing("-1a"));
+        var setup = new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Setups.EmptyState(TestValidators.Four.Genesis), ActorRefs.Nobody, NamedKeys.Knowing("-1a"));
         var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(setup));
         actor.Tell(Changed([Proven(1, removed) with { Features = LinkFeatures.Checksums }, Proven(2, staying) with { Features = LinkFeatures.Checksums }]));
 

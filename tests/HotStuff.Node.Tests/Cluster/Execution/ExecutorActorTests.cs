@@ -215,32 +215,18 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void The_released_lookup_message_is_answered_from_the_client_table_or_sent_back()
-    {
-        var actor = Start();
-        actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
-        ExpectMsg<ExecutorActor.Executed>();
-        var repeated = new ExecutorActor.Repeated(_blocks[1].Segments[0]);
-        actor.Tell(repeated, TestActor);
-        Assert.Equal([2], Sums(ExpectMsg<ExecutorActor.Executed>()));
-        var fresh = new ExecutorActor.Repeated(Counting.Segment(7, 2, 2));
-        actor.Tell(fresh, TestActor);
-        Assert.Same(fresh, ExpectMsg<ExecutorActor.Repeated>());
-    }
-
-    [Fact]
     public void A_flood_of_lookups_does_not_delay_the_lookup_of_another_client()
     {
         var scheduler = new QueryScheduler(
-            new ReplicatedState(new KeyValueStore(), TestValidators.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
+            new ReplicatedState(new KeyValueStore(), TestValidators.Limits), Sys.Log, new NodeCounters(), new ResultBacklog(), () => { });
         for (var i = 0; i < 100; i++)
-            scheduler.LookUp(Counting.Segment(7, 1), TestActor, ifNotExecuted: () => "flood");
-        scheduler.LookUp(Counting.Segment(8, 1), TestActor, ifNotExecuted: () => "other");
+            scheduler.LookUp(Counting.Segment(7, 1), TestActor);
+        scheduler.LookUp(Counting.Segment(8, 1), TestActor);
 
         scheduler.AnswerNext();
         scheduler.AnswerNext();
 
-        Assert.Equal(["flood", "other"], ReceiveN(2).Cast<string>());
+        Assert.Equal([TestValidators.IdOf(7), TestValidators.IdOf(8)], ReceiveN(2).Cast<ExecutorActor.NotExecuted>().Select(answer => answer.Batch.Client));
     }
 
     [Fact]
@@ -302,9 +288,10 @@ public sealed class ExecutorActorTests : ActorTests
 
     private IActorRef Start() => ActorOfAsTestActorRef<ExecutorActor>(Props());
 
-    private Props Props() => ExecutorActor.Props(new ExecutorActor.Setup(
-        new ReplicatedState(new KeyValueStore(), _limits), TestValidators.Four.Genesis.ChainId, _store, TestActor, _snapshots).Convert() with
+    private Props Props() => ExecutorActor.Props(Setups.Executor(TestValidators.Four.Genesis, new ReplicatedState(new KeyValueStore(), _limits), _store) with
     {
+        Gateway = TestActor,
+        Snapshots = _snapshots,
         HasPeers = _hasPeers,
         StoreKeepsBlocks = _storeKeepsBlocks,
     });

@@ -155,21 +155,6 @@ public sealed class ExecutorQueryTests : ActorTests
     }
 
     [Fact]
-    public void With_the_released_setup_any_actor_receives_the_long_results_of_many_blocks()
-    {
-        var chain = TestValidators.Four.Genesis.ChainId;
-        var setup = new ExecutorActor.Setup(
-            new ReplicatedState(new Fragile(), TestValidators.Limits), chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody);
-        var blocks = BlocksWithLongResults();
-        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(setup)).Tell(new Effect.Commit([.. blocks]));
-
-        var clients = new List<ClientId>();
-        while (clients.Count < blocks.Count)
-            clients.AddRange(ExpectMsg<ExecutorActor.Executed>().Results.Select(results => results.Client));
-        Assert.Equal(Enumerable.Range(1, 6).Select(client => TestValidators.IdOf((ulong)client)), clients);
-    }
-
-    [Fact]
     public void Digests_take_a_quarter_of_the_time_at_most_however_many_ask()
     {
         var time = new ManualTime();
@@ -207,8 +192,8 @@ public sealed class ExecutorQueryTests : ActorTests
 
     private ExecutorSetup Setup(ReplicatedState state)
     {
-        var chain = TestValidators.Four.Genesis.ChainId;
-        return new ExecutorActor.Setup(state, chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody).Convert() with { Counters = _counters, Time = _time };
+        var genesis = TestValidators.Four.Genesis;
+        return Setups.Executor(genesis, state, new MemoryStore(genesis.ChainId)) with { Gateway = TestActor, Counters = _counters, Time = _time };
     }
 
     private ExecutorActor.Ask QueryAt(long height)

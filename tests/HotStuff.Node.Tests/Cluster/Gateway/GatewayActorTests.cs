@@ -4,6 +4,7 @@ using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
+using HotStuff.Consensus.Tests;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
@@ -25,16 +26,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public GatewayActorTests()
     {
         (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
-        _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(
-            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 600, Describe).Convert() with
-        {
-            Time = _time,
-            Height = _height,
-            Limits = Genesis.Limits,
-            Format = Genesis.Limits.Format,
-        }));
-        _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
-        _gateway.Tell(new ConsensusReady(_consensus));
+        _gateway = Start(Genesis.Limits, maxPendingBytes: 600);
     }
 
     private ClientListenerOptions Options => new()
@@ -311,14 +303,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_gateway_with_the_released_setup_looks_up_unsigned_batches_with_the_released_message()
+    public async Task Without_signatures_batches_are_looked_up_before_ordering_too()
     {
         await UseUnsignedChainAsync();
         using var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
 
         await client.SendAsync(client.Segment(7, [1]));
-        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        AnswerNotExecuted();
 
         Assert.Equal(7, Ordered().FirstSequence);
     }
@@ -372,7 +364,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         await _listener.DisposeAsync();
         _listener = await ClientListener.StartAsync(Options with { MaxHeldBytes = 1 }, new GatewayActor.Handler(_gateway));
         var state = new ReplicatedState(new KeyValueStore(), Genesis.Limits);
-        var scheduler = new QueryScheduler(state, Sys.Log, null, new ResultBacklog(), () => { }) { Time = _time };
+        var scheduler = new QueryScheduler(state, Sys.Log, new NodeCounters(), new ResultBacklog(), () => { }) { Time = _time };
         var client = await ConnectAsync(1);
         for (var id = 0; id < Queries; id++)
         {
@@ -433,9 +425,6 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         Assert.Equal((4ul, 12ul, "described"), (reply.Id, reply.ExecutedHeight, reply.Version));
     }
 
-    private static NodeStatus Describe(StatusInquiry inquiry) =>
-        new() { Replica = new ReplicaId(0), View = default, Leader = default, Committed = default, Executed = inquiry.Executed, Version = "described" };
-
     private static CommandSegment Segment(ulong client, long first, int count = 1) =>
         TestValidators.Segment(client, first, [.. Enumerable.Repeat(new byte[] { 1 }, count)]);
 
@@ -446,17 +435,28 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     private static Task RetryAsync(RawClient client, CommandSegment segment) =>
         client.SendAsync(FrameType.Submit, new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(segment.Encoded.Span), Retry = true });
 
-    /// <summary>Replaces the gateway with one that has the released setup, on a chain of the oldest format.</summary>
+    private IActorRef Start(ProtocolLimits limits, long maxPendingBytes)
+    {
+        var gateway = Sys.ActorOf(GatewayActor.Props(Setups.Gateway(Genesis, TestValidators.Four.Signers[0], _time) with
+        {
+            Limits = limits,
+            MaxPendingCommands = 3,
+            MaxPendingBytes = maxPendingBytes,
+            Height = _height,
+        }));
+        gateway.Tell(new GatewayActor.ExecutorReady(_executor, Proofs: ActorRefs.Nobody));
+        gateway.Tell(new ConsensusReady(_consensus));
+        return gateway;
+    }
+
+    /// <summary>Replaces the gateway with one on a chain with unsigned commands.</summary>
     private async Task UseUnsignedChainAsync()
     {
         _isSigned = false;
-        _gateway = Sys.ActorOf(GatewayActor.Props(
-            new GatewayActor.Setup(Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)));
-        _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
-        _gateway.Tell(new ConsensusReady(_consensus));
+        var limits = Formats.Unsigned.Limits;
+        _gateway = Start(limits, maxPendingBytes: 400);
         await _listener.DisposeAsync();
-        _listener = await ClientListener.StartAsync(
-            Options with { Limits = new ProtocolLimits(), Signatures = null }, new GatewayActor.Handler(_gateway));
+        _listener = await ClientListener.StartAsync(Options with { Limits = limits, Signatures = null }, new GatewayActor.Handler(_gateway));
     }
 
     private async Task<RawClient> ConnectAsync(ulong id, long highest = 0, bool isNew = true)

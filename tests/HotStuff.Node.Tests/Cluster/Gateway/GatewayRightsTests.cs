@@ -29,14 +29,12 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _accounts = new Accounts(_time);
         _replica = keys[0].CreateSigner();
         _session = ClientSigner.Create(_genesis.ChainId, Height.Genesis);
-        _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(_genesis.ChainId, _replica, 1000, 1 << 20, _ => null!).Convert() with
+        _gateway = Sys.ActorOf(GatewayActor.Props(Setups.Gateway(_genesis, _replica, _time) with
         {
-            Time = _time,
             Accounts = _accounts,
-            Format = _genesis.Limits.Format,
             Limits = _genesis.Limits with { Authorities = new ClientAuthorities([_replica.IdentityKey]) },
         }));
-        _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
+        _gateway.Tell(new GatewayActor.ExecutorReady(_executor, Proofs: ActorRefs.Nobody));
         _gateway.Tell(new ConsensusReady(_consensus));
     }
 
@@ -192,7 +190,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     {
         var (member, runs, pauses) = (new Payer(Owner: null, System.Net.IPAddress.Loopback), 0, new List<Payer>());
         var state = new StateMachine.ReplicatedState(new StateMachine.KeyValueStore(), _genesis.Limits);
-        var queries = new QueryScheduler(state, Sys.Log, null, new(), () => runs++) { ResumeAfter = (who, _) => pauses.Add(who) };
+        var queries = new QueryScheduler(state, Sys.Log, new(), new(), () => runs++) { ResumeAfter = (who, _) => pauses.Add(who) };
         _accounts.SetBatches(new Payer("beta"), waiting: 0, inFlight: 1);
         _time.Advance(TimeSpan.FromSeconds(1));
         _accounts.ChargeQuery(member, cost: 5);

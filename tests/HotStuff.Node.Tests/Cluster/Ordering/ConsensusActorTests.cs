@@ -133,12 +133,7 @@ public sealed class ConsensusActorTests : ActorTests
         var end = new EndStatement(Epoch.Genesis, closing.Height, closing.Id, opening.Id, change.BodyDigest);
         var shares = signers.Select(signer => new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end))));
         var handover = new Handover(new MessageVerifier(genesis).Combine(end, [.. shares]).Certificate!.Value, change);
-        var factory = new EpochFactory(
-            NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1,
-            HostRuntime.Default);
-        var (present, _) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
-        var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, () => { });
-        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store).Convert() with { Writer = disk, Epochs = epochs }));
+        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store, TestValidators.Four, handover) with { Writer = disk }));
         actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
         var write = disk.ExpectMsg<WriterActor.Write>();
 
@@ -225,8 +220,7 @@ public sealed class ConsensusActorTests : ActorTests
             new IdentityKeys(validators.Genesis),
             new ShareCache());
         Assert.Equal(combinesAtOnce, verifier.CombinesAtOnce);
-        var crypto = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(new CryptoActor.Setup(
-            new WireDecoder(validators.Genesis.Committee, validators.Genesis.Limits), verifier, Named("peers"), Named("sync"), Named("snapshots"), _counters)));
+        var crypto = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(Setups.Crypto(validators.Genesis) with { Verifier = verifier }));
         var store = new RecordingStore(validators.Genesis.ChainId, _done.Add);
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(0, store, validators) with { Crypto = crypto, Verifier = verifier }));
         for (var i = 1; i <= 3; i++)
@@ -316,7 +310,7 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var frames = new List<OutboundFrame>();
         var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame)));
-        var setup = SetupOf(0, Store()).Convert();
+        var setup = SetupOf(0, Store());
         var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log, HostRuntime.Default) { Peers = Changed(peer).Peers };
         var proposal = TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[1]));
         var send = new Effect.Send(peer.Address.Replica, new ForwardedProposal(new ReplicaId(0), proposal));
@@ -333,7 +327,7 @@ public sealed class ConsensusActorTests : ActorTests
         Sys.EventStream.SetLogLevel(LogLevel.WarningLevel);
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         Sys.EventStream.Subscribe(TestActor, typeof(Error));
-        var setup = SetupOf(0, Store()).Convert();
+        var setup = SetupOf(0, Store());
         var log = new BusLogging(Sys.EventStream, "replica", typeof(ConsensusActor), DefaultLogMessageFormatter.Instance);
         var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), log, HostRuntime.Default);
 
@@ -346,28 +340,19 @@ public sealed class ConsensusActorTests : ActorTests
 
     private IActorRef Start(int replica, IReplicaStore store) => ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(replica, store)));
 
-    private ConsensusActor.Setup SetupOf(int replica, IReplicaStore store, TestValidators? validators = null) => new(
-        (validators ?? TestValidators.Four).CreateReplica(replica),
-        store,
-        Named("peers"),
-        Named("crypto"),
-        new MessageVerifier((validators ?? TestValidators.Four).Genesis),
-        Named("pacemaker"),
-        Named("executor"),
-        Named("sync"),
-        Named("gateway"),
-        _counters);
+    private ConsensusSetup SetupOf(int replica, IReplicaStore store, TestValidators? validators = null, params Handover[] handovers)
+    {
+        validators ??= TestValidators.Four;
+        return Setups.Consensus(validators, validators.CreateReplica(replica), store, handovers) with { Executor = Executor(), Counters = _counters };
+    }
 
     private RecordingStore Store() => new(TestValidators.Four.Genesis.ChainId, _done.Add);
 
     /// <summary>A peer that records the frames it gets.</summary>
     private PeerLink Peer(int index) => Proven(index, Recorder(message => _done.Add($"{((OutboundFrame)message).Manifest} to {index}")));
 
-    private IActorRef Named(string name) => Recorder(message =>
-    {
-        if (name == "executor")
-            _done.Add($"executor {(message is Effect.Commit commit ? string.Join(' ', commit.Blocks.Select(block => block.Height)) : message.GetType().Name)}");
-    });
+    private IActorRef Executor() => Recorder(message =>
+        _done.Add($"executor {(message is Effect.Commit commit ? string.Join(' ', commit.Blocks.Select(block => block.Height)) : message.GetType().Name)}"));
 
     private string[] Frames()
     {

@@ -211,8 +211,7 @@ public sealed class CryptoActorTests : ActorTests
         using var signer = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         using var elsewhere = ClientSigner.Create(Samples.Chain, Height.Genesis);
         var (good, forged) = (Signed(signer, 1), Signed(elsewhere, 2));
-        var actor = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(new CryptoActor.Setup(
-            new WireDecoder(genesis.Committee, genesis.Limits), new MessageVerifier(genesis), _peers, _sync, ActorRefs.Nobody, _counters)));
+        var actor = ActorOfAsTestActorRef<CryptoActor>(Props());
         Introduce(actor);
 
         actor.Tell(WireEncoder.Encode(new PassOn(TokenOf(1), new ReplicaId(1), [forged, good]), genesis.Limits).Single().Received());
@@ -376,8 +375,7 @@ public sealed class CryptoActorTests : ActorTests
             .Select(first => CommandSegment.Create(genesis.ChainId, first < 1000 ? client : elsewhere, first, new Height(100), [new byte[1]]));
         var shares = new ShareCache();
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
-        var actor = Sys.ActorOf(
-            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, DefaultLimits), verifier, _peers, _sync, TestActor, _counters)));
+        var actor = Sys.ActorOf(CryptoActor.Props(Setup() with { Decoder = new WireDecoder(genesis.Committee, DefaultLimits), Verifier = verifier }));
         Introduce(actor);
 
         actor.Tell(WireEncoder.Encode(Validators.FirstProposal([.. batches])).Received());
@@ -448,7 +446,7 @@ public sealed class CryptoActorTests : ActorTests
         var accounts = new Accounts(time);
         accounts.SetBatches(new Payer("alpha"), waiting: 0, inFlight: 1);
         time.Advance(TimeSpan.FromSeconds(5));
-        var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time, accounts));
+        var actor = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(Setup() with { Time = time, Accounts = accounts }));
         Introduce(actor);
         var frame = usesLane
             ? WireEncoder.Encode(peer, new LaneBatch(1, Counting.Segment(7, 1)))(TokenOf(1))
@@ -463,12 +461,9 @@ public sealed class CryptoActorTests : ActorTests
         Assert.Equal(1, _counters.Refusals[Refusal.OverBound]);
     }
 
-    private Props Props(TimeProvider? time = null, Accounts? accounts = null) => CryptoActor.Props(new CryptoActor.Setup(
-        new WireDecoder(Validators.Genesis.Committee, TestValidators.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters)
-    {
-        Accounts = accounts,
-        Time = time ?? TimeProvider.System,
-    });
+    private CryptoSetup Setup() => Setups.Crypto(Validators.Genesis) with { Peers = _peers, Sync = _sync, Snapshots = TestActor, Counters = _counters };
+
+    private Props Props(TimeProvider? time = null) => CryptoActor.Props(Setup() with { Time = time ?? TimeProvider.System });
 
     private void Introduce(IActorRef actor)
     {
@@ -481,8 +476,8 @@ public sealed class CryptoActorTests : ActorTests
     {
         var (genesis, shares) = (Validators.Genesis, new ShareCache());
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
-        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, DefaultLimits), verifier, _peers, _sync, TestActor, _counters);
-        var actor = system.ActorOf(CryptoActor.Props(setup with { Time = keys }).WithMailbox("fair"));
+        var setup = Setup() with { Decoder = new WireDecoder(genesis.Committee, DefaultLimits), Verifier = verifier, Time = keys };
+        var actor = system.ActorOf(CryptoActor.Props(setup).WithMailbox("fair"));
         Introduce(actor);
         return actor;
     }

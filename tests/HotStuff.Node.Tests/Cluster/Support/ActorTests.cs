@@ -47,7 +47,7 @@ public abstract class ActorTests : Akka.TestKit.Xunit2.TestKit
     internal static UInt128 OwnTokenFor(int peer) => (UInt128)(0x2000 + peer);
 
     internal static T Sent<T>(TestProbe peer)
-        where T : PeerMessage => Assert.IsType<T>(Decoder.Decode(peer.ExpectMsg<OutboundFrame>().Received(), out _));
+        where T : PeerMessage => Assert.IsAssignableFrom<T>(Decoder.Decode(peer.ExpectMsg<OutboundFrame>().Received(), out _));
 
     public sealed class RecordingActor(Action<object> record) : UntypedActor
     {

@@ -264,12 +264,8 @@ public sealed class CatchUpTests : ActorTests
 
     private IActorRef StartActor(IReplicaStore store)
     {
-        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
-            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, TestValidators.Limits, new SyncSettings(100_000, Timeout, 10_000),
-                _peers[0], _counters)
-        {
-            VerifierOf = epoch => epoch == Epoch.Genesis ? _verifier : null,
-        }));
+        var setup = Setups.Sync(Validators.Genesis, store, new SyncSettings(100_000, Timeout, 10_000));
+        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(setup with { Peers = _peers[0], Counters = _counters }));
         actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(peer => Proven(peer, _peers[peer]))]));
         return actor;
     }
@@ -338,13 +334,6 @@ public sealed class CatchUpTests : ActorTests
         new Unverified<QuorumCertificate>(Chain[(int)blocks[^1].Height.Number].Justify));
 
     private void Answer(int peer, RangeRequest request, ImmutableArray<Block> blocks) => _actor.Tell(Response(peer, request, blocks));
-
-    private static new T Sent<T>(TestProbe peer)
-        where T : PeerMessage
-    {
-        Assert.True(new WireDecoder(Validators.Genesis.Committee, TestValidators.Limits).TryDecode(peer.ExpectMsg<OutboundFrame>().Received(), out var message, out _));
-        return Assert.IsAssignableFrom<T>(message);
-    }
 
     /// <summary>The requests of one type that the peers have received.</summary>
     private List<(int Peer, T Request)> Requests<T>()

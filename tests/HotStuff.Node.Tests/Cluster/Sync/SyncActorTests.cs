@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
@@ -49,7 +48,7 @@ public sealed class SyncActorTests : ActorTests
     [Fact]
     public void A_removed_peer_gets_no_block_above_the_end_of_its_last_epoch()
     {
-        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup().Convert() with { Membership = NamedKeys.Knowing("-1a") }));
+        var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(Setup() with { Membership = NamedKeys.Knowing("-1a") }));
         actor.Tell(Changed(Proven(1, _peers[1])));
         _store.Put(_blocks);
 
@@ -287,15 +286,8 @@ public sealed class SyncActorTests : ActorTests
         Assert.All(_peers[1..], peer => Sent<RangeRequest>(peer));
     }
 
-    private SyncActor.Setup Setup(int maxResponseBytes = 100_000, int maxBlocks = 1000) => new(
-        new ReplicaId(0),
-        TestValidators.Four.Genesis.ChainId,
-        _store,
-        new MessageVerifier(TestValidators.Four.Genesis),
-        TestValidators.Limits,
-        new SyncSettings(maxResponseBytes, Timeout, maxBlocks),
-        _peers[0],
-        _counters);
+    private SyncSetup Setup(int maxResponseBytes = 100_000, int maxBlocks = 1000) =>
+        Setups.Sync(TestValidators.Four.Genesis, _store, new(maxResponseBytes, Timeout, maxBlocks)) with { Peers = _peers[0], Counters = _counters };
 
     private IActorRef Start(int maxResponseBytes = 100_000, int maxBlocks = 1000)
     {

@@ -438,7 +438,7 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void Messages_of_an_unauthenticated_peer_do_not_count()
     {
-        var next = new InboundNextView(new(new NextView(new ReplicaId(1), Samples.Qc, null)));
+        var next = new ProtocolMessage(0, new NextView(new ReplicaId(1), Samples.Qc, null));
         Assert.False(Latest().Accepts(next));
         _actor.Tell(ProofOf(1, Challenge(1)));
         Assert.True(Latest().Accepts(next));
@@ -457,9 +457,9 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
         Assert.False(peers.Accepts(Request(1, 0x98)));
         Assert.False(peers.Accepts(Request(1, 0xaa)));
         Assert.False(peers.Accepts(Request(3, 0)));
-        var vote = new Unverified<Vote>(Samples.Vote with { Share = new SignatureShare(new ReplicaId(1), Samples.Bytes(1)) });
-        Assert.True(peers.Accepts(new InboundVote(0x99, vote)));
-        Assert.False(peers.Accepts(new InboundVote(0xaa, vote)));
+        var vote = Samples.Vote with { Share = new SignatureShare(new ReplicaId(1), Samples.Bytes(1)) };
+        Assert.True(peers.Accepts(new ProtocolMessage(0x99, vote)));
+        Assert.False(peers.Accepts(new ProtocolMessage(0xaa, vote)));
     }
 
     private static BlockRequest Request(int from, UInt128 token) => new(token, new ReplicaId(from), 1, Samples.Block.Id, Height.Genesis, 1);

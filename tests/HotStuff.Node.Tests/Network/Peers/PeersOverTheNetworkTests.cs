@@ -121,7 +121,7 @@ public sealed class PeersOverTheNetworkTests : IAsyncLifetime
         {
             if (message is PeersChanged changed)
                 seen(changed.Peers);
-            else if (message is InboundFrame frame && Samples.Decoder.TryDecode(frame, out var decoded, out _))
+            else if (message is InboundFrame frame && Samples.Decoder.Decode(frame, out _) is { } decoded)
                 peers.Tell(decoded is Hello hello ? hello with { Source = frame.Source } : decoded);
         }
     }

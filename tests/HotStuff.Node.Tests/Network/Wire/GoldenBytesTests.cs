@@ -114,7 +114,7 @@ public sealed class GoldenBytesTests
     public void The_golden_bytes_are_read(string manifest, string hex)
     {
         var decoder = new WireDecoder(Samples.Committee, Formats.Unsigned.Limits);
-        Assert.True(decoder.TryDecode(new InboundFrame(manifest, Convert.FromHexString(hex)), out _, out var refusal), $"{refusal}");
+        Assert.True(decoder.Decode(new InboundFrame(manifest, Convert.FromHexString(hex)), out var refusal) is not null, $"{refusal}");
     }
 
     [Fact]

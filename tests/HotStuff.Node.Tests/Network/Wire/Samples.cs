@@ -109,30 +109,21 @@ internal static class Samples
 
     public static Signature Bytes(params byte[] bytes) => new(bytes);
 
-    public static PeerMessage? Decode(OutboundFrame frame) => Decoder.TryDecode(frame.Received(), out var message, out _) ? message : null;
+    public static PeerMessage? Decode(OutboundFrame frame) => Decoder.Decode(frame.Received(), out _);
 
     public static Refusal? RefusalOf(string manifest, ReadOnlyMemory<byte> bytes) =>
-        Decoder.TryDecode(new InboundFrame(manifest, bytes), out _, out var refusal) ? null : refusal;
+        Decoder.Decode(new InboundFrame(manifest, bytes), out var refusal) is null ? refusal : null;
 
     /// <summary>Re-encodes a decoded message.</summary>
     public static OutboundFrame Encode(PeerMessage message) => message switch
     {
-        InboundProposal proposal => WireEncoder.Encode(proposal.Message.Value),
-        InboundVote vote => WireEncoder.Encode(vote.Message.Value, vote.Token),
-        InboundComplaint complaint => WireEncoder.Encode(complaint.Message.Value, complaint.Token),
-        InboundForwardedProposal forwarded => WireEncoder.Encode(forwarded.Message.Value, forwarded.Token),
-        InboundStatus status => WireEncoder.Encode(status.Message.Value, status.Token),
-        InboundNextView nextView => WireEncoder.Encode(nextView.Message.Value),
+        ProtocolMessage protocol => WireEncoder.Encode(protocol.Message, protocol.Token),
         RangeRequest request => WireEncoder.Encode(request),
         RangeResponse response => WireEncoder.Encode(response),
         InboundCheckpointShare share => WireEncoder.Encode(share.Message.Value, share.Token),
         CheckpointNotice notice => WireEncoder.Encode(notice),
         SnapshotRequest request => WireEncoder.Encode(request),
         SnapshotResponse response => WireEncoder.Encode(response),
-        InboundInquiry inquiry => WireEncoder.Encode(inquiry.Message.Value, inquiry.Token),
-        InboundRecollection recollection => WireEncoder.Encode(recollection.Message.Value, recollection.Token),
-        InboundEndShare share => WireEncoder.Encode(share.Message.Value, share.Token),
-        InboundEpochEnd end => WireEncoder.Encode(end.Message.Value),
         PassOn passOn => WireEncoder.Encode(passOn, Limits).Single(),
         BlockRequest request => WireEncoder.Encode(request),
         BlockResponse response => WireEncoder.Encode(response),

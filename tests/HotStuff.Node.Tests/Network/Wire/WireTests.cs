@@ -45,14 +45,7 @@ public sealed class WireTests
     [Fact]
     public void Messages_round_trip() => Messages.Sample(message =>
     {
-        object? decoded = Samples.Decode(WireEncoder.Encode(message, 0x77)) switch
-        {
-            InboundProposal { Message.Value: var proposal } => proposal,
-            InboundVote { Message.Value: var vote } => vote,
-            InboundComplaint { Message.Value: var complaint } => complaint,
-            InboundNextView { Message.Value: var nextView } => nextView,
-            var other => other,
-        };
+        var decoded = Decoded(WireEncoder.Encode(message, 0x77));
         if (message is not Proposal expected)
             return message.Equals(decoded);
         return decoded is Proposal actual && expected.Block.Id == actual.Block.Id && expected.Block.Encoded.Span.SequenceEqual(actual.Block.Encoded.Span)
@@ -79,8 +72,8 @@ public sealed class WireTests
         Assert.Equal(Samples.SnapshotResponse, Samples.Decode(WireEncoder.Encode(Samples.SnapshotResponse)));
         var range = Assert.IsType<RangeResponse>(Samples.Decode(WireEncoder.Encode(Samples.RangeResponse)));
         Assert.Equal((Samples.Block.Id, Samples.Qc), (Assert.Single(range.Blocks).Value.Id, range.Certificate!.Value.Value));
-        Assert.Equal(Samples.Inquiry, Assert.IsType<InboundInquiry>(Samples.Decode(WireEncoder.Encode(Samples.Inquiry, 0xaa))).Message.Value);
-        Assert.Equal(Samples.Recollection, Assert.IsType<InboundRecollection>(Samples.Decode(WireEncoder.Encode(Samples.Recollection, 0xbb))).Message.Value);
+        Assert.Equal(Samples.Inquiry, Decoded(WireEncoder.Encode(Samples.Inquiry, 0xaa)));
+        Assert.Equal(Samples.Recollection, Decoded(WireEncoder.Encode(Samples.Recollection, 0xbb)));
         Assert.Equal(Samples.BlockRequest, Samples.Decode(WireEncoder.Encode(Samples.BlockRequest)));
         var response = Assert.IsType<BlockResponse>(Samples.Decode(WireEncoder.Encode(Samples.BlockResponse)));
         Assert.Equal((Samples.BlockResponse.Token, 77L, true), (response.Token, response.Request, response.More));
@@ -93,7 +86,7 @@ public sealed class WireTests
     public void Random_bytes_are_refused_or_read_and_never_throw() =>
         Gen.Select(Gen.OneOf([.. Manifests.All.Append("X9").Select(Gen.Const)]), Gen.Byte.Array[0, 300])
             .Sample(
-                (manifest, bytes) => Samples.Decoder.TryDecode(new InboundFrame(manifest, bytes), out var message, out _) == (message is not null),
+                (manifest, bytes) => Record.Exception(() => Samples.RefusalOf(manifest, bytes)) is null,
                 iter: TestDepth.Of(20_000));
 
     [Fact]
@@ -104,7 +97,7 @@ public sealed class WireTests
                 var bytes = frame.Bytes.ToArray();
                 for (var i = 0; i < positions.Length; i++)
                     bytes[positions[i] % bytes.Length] = values[i];
-                return Samples.Decoder.TryDecode(new InboundFrame(frame.Manifest, bytes), out var message, out _) == (message is not null);
+                return Record.Exception(() => Samples.RefusalOf(frame.Manifest, bytes)) is null;
             },
             iter: TestDepth.Of(20_000));
 
@@ -113,7 +106,7 @@ public sealed class WireTests
     {
         for (var length = 0; length < frame.Bytes.Length; length++)
         {
-            if (Samples.Decoder.TryDecode(new InboundFrame(frame.Manifest, frame.Bytes.AsMemory(0, length)), out var message, out _))
+            if (Samples.Decoder.Decode(new InboundFrame(frame.Manifest, frame.Bytes.AsMemory(0, length)), out _) is { } message)
                 Assert.NotEqual(frame.Bytes, Samples.Encode(message).Bytes);
         }
     });
@@ -127,9 +120,9 @@ public sealed class WireTests
         var buffer = new byte[frame.Bytes.Length * times];
         frame.Bytes.CopyTo(buffer, 0);
 
-        Assert.True(Samples.Decoder.TryDecode(new InboundFrame(frame.Manifest, buffer.AsMemory(0, frame.Bytes.Length)), out var message, out _));
+        var message = Samples.Decoder.Decode(new InboundFrame(frame.Manifest, buffer.AsMemory(0, frame.Bytes.Length)), out _);
 
-        var block = ((InboundProposal)message).Message.Value.Block;
+        var block = Assert.IsType<Proposal>(Assert.IsType<ProtocolMessage>(message).Message).Block;
         Assert.Equal(Samples.Block.Id, block.Id);
         Assert.True(MemoryMarshal.TryGetArray(block.Segments[0].Encoded, out var kept));
         Assert.Equal(keeps, kept.Array == buffer);
@@ -228,7 +221,9 @@ public sealed class WireTests
     }
 
     private static bool IsRead(WireDecoder decoder, OutboundFrame frame) =>
-        decoder.TryDecode(new InboundFrame(frame.Manifest, frame.Bytes), out _, out _);
+        decoder.Decode(new InboundFrame(frame.Manifest, frame.Bytes), out _) is not null;
+
+    private static ConsensusMessage Decoded(OutboundFrame frame) => Assert.IsType<ProtocolMessage>(Samples.Decode(frame)).Message;
 
     private static Refusal? RefusalOf(OutboundFrame frame) => Samples.RefusalOf(frame.Manifest, frame.Bytes);
 

@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driver, ILoggingAdapter log, HostRuntime runtime)
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
-    private readonly NetworkWait? _network = setup.Accounts?.MeasureNetworkAgain();
+    private readonly NetworkWait _network = setup.Accounts.MeasureNetworkAgain();
 
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
@@ -97,7 +97,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
             case Effect.Keep keep:
                 setup.Store.Put([keep.Block]);
                 break;
-            case Effect.Send { Message: Complaint complaint } send when setup.PacemakerSendsComplaints:
+            case Effect.Send { Message: Complaint complaint } send:
                 if (RecipientOf(send.To) is { } leader)
                     setup.Pacemaker.Tell(new PacemakerActor.SendComplaint(complaint, leader));
                 break;
@@ -193,7 +193,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         var commands = commit.Blocks.Sum(block => block.CommandCount);
         setup.Counters.Committed(commit.Blocks.Length, commands);
         foreach (var block in commit.Blocks)
-            _network?.OnCommitted(block.Id, block.View, setup.Replica.CurrentView);
+            _network.OnCommitted(block.Id, block.View, setup.Replica.CurrentView);
         // Sent before the results, because replies name the next proposer.
         if (commands > 0)
             setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer) { IsSpreading = driver.NeedsAllGateways });
@@ -230,7 +230,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         if (message is not Proposal { Block: var block })
             return;
         setup.Traces?.Proposed(block);
-        _network?.OnProposed(block.Id, block.View);
+        _network.OnProposed(block.Id, block.View);
     }
 
     /// <summary>

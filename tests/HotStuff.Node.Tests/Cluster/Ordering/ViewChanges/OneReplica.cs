@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
@@ -29,22 +28,15 @@ internal sealed class OneReplica
         Replica = validators.CreateReplica(self, options: options ?? new ReplicaOptions { Pacemaker = Settings });
         _decoder = new WireDecoder(genesis.Committee, genesis.Limits);
         _peers = genesis.Committee.Members.Select(peer => peer.Index).Where(peer => peer != self).ToDictionary(peer => peer, _ => kit.CreateTestProbe());
-        var others = kit.CreateTestProbe();
-        var verifier = new MessageVerifier(genesis);
-        _entry = kit.ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(new CryptoActor.Setup(
-            _decoder, verifier, Peers: others, Sync: others, Snapshots: others, Counters)));
-        var released = new ConsensusActor.Setup(
-            Replica,
-            store ?? new MemoryStore(genesis.ChainId),
-            Peers: others,
-            _entry,
-            verifier,
-            kit.ActorOfAsTestActorRef<PacemakerActor>(PacemakerActor.Props(new SchedulerTime((TestScheduler)kit.Sys.Scheduler))),
-            Executor: others,
-            Sync: others,
-            Gateway: others,
-            Counters);
-        var setup = released.Convert() with { PacemakerSendsComplaints = true };
+        var crypto = Setups.Crypto(genesis) with { Counters = Counters };
+        _entry = kit.ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(crypto));
+        var setup = Setups.Consensus(validators, Replica, store ?? new MemoryStore(genesis.ChainId)) with
+        {
+            Crypto = _entry,
+            Verifier = crypto.Verifier,
+            Pacemaker = kit.ActorOfAsTestActorRef<PacemakerActor>(PacemakerActor.Props(new SchedulerTime((TestScheduler)kit.Sys.Scheduler))),
+            Counters = Counters,
+        };
         _consensus = kit.ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(change?.Invoke(setup) ?? setup));
 
         var proven = ActorTests.Changed([.. _peers.Select(peer => ActorTests.Proven(peer.Key, peer.Value))]);
@@ -97,18 +89,9 @@ internal sealed class OneReplica
     public T Expect<T>(int peer)
         where T : ConsensusMessage
     {
-        Assert.True(_decoder.TryDecode(_peers[peer].ExpectMsg<OutboundFrame>().Received(), out var message, out var refusal), $"{refusal}");
-        return Assert.IsType<T>(message switch
-        {
-            InboundProposal proposal => proposal.Message.Value,
-            InboundVote vote => vote.Message.Value,
-            InboundComplaint complaint => complaint.Message.Value,
-            InboundNextView next => next.Message.Value,
-            InboundStatus status => status.Message.Value,
-            InboundForwardedProposal forwarded => forwarded.Message.Value,
-            InboundRecollection response => response.Message.Value,
-            _ => message,
-        });
+        var decoded = _decoder.Decode(_peers[peer].ExpectMsg<OutboundFrame>().Received(), out var refusal);
+        Assert.True(decoded is not null, $"{refusal}");
+        return Assert.IsType<T>(Assert.IsType<ProtocolMessage>(decoded).Message);
     }
 
     /// <summary>Asserts that no further message was sent to these peers, or to any peer if none is named.</summary>
