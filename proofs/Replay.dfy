@@ -1,6 +1,6 @@
 // The model as an executable checker. It replays the steps of real replicas in order, and accepts only steps that HotStuff.dfy allows.
 //
-// generate.sh compiles it to src/simulation/HotStuff.Simulation/Model/Replay.g.cs. Blocks, replicas and views with complaints are
+// generate.sh compiles it to src/HotStuff.Simulation/Model/Replay.g.cs. Blocks, replicas and views with complaints are
 // identified by indexes. All data is in arrays of native integers, so that the compiled code does not need Dafny's runtime library.
 include "Steps.dfy"
 

@@ -34,7 +34,7 @@ header() {
 } > ../src/HotStuff.Consensus/Safety/Decisions.g.cs
 
 # The model has a copy of the decisions, so that it notices when those of the replicas are changed.
-mkdir -p ../src/simulation/HotStuff.Simulation/Model
+mkdir -p ../src/HotStuff.Simulation/Model
 {
   header Quorums.dfy Decisions.dfy HotStuff.dfy Safety.dfy Steps.dfy Replay.dfy
   printf 'using System.Numerics;\n\nnamespace HotStuff.Simulation.Model;\n\ninternal static class Decisions\n{\n'
@@ -46,4 +46,4 @@ mkdir -p ../src/simulation/HotStuff.Simulation/Model
     members Replays $class
   done
   printf '}\n'
-} > ../src/simulation/HotStuff.Simulation/Model/Replay.g.cs
+} > ../src/HotStuff.Simulation/Model/Replay.g.cs

@@ -2,7 +2,7 @@ import js from '@eslint/js';
 import globals from 'globals';
 
 // The live page runs in a browser. Everything else runs in Node.js, and the browser tests also pass functions to a browser.
-const page = 'src/operations/HotStuff.Web/Page/**';
+const page = 'src/HotStuff.Hosting/Web/Page/**';
 
 export default [
   js.configs.recommended,

@@ -146,10 +146,8 @@ public sealed class InMemoryClient : IHotStuffClient
                 }
 
                 // Deliver asynchronously, because a sink that submits more commands would otherwise recurse forever.
-#pragma warning disable RS0030 // No simulation runs this client.
                 _delivered = _delivered.ContinueWith(
                     _ => sink.OnResults(outcomes), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-#pragma warning restore RS0030
                 return true;
             },
             cancellationToken));

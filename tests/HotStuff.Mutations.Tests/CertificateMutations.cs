@@ -8,8 +8,8 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
 {
     private const string Committee = "src/HotStuff.Consensus/Values/Committee.cs";
     private const string Signed = "src/HotStuff.Consensus/Encoding/SignedBytes.cs";
-    private const string Ed25519 = "src/crypto/HotStuff.Signatures/Schemes/Ed25519QuorumScheme.cs";
-    private const string Model = "src/simulation/HotStuff.Simulation/ModelSignatures.cs";
+    private const string Ed25519 = "src/HotStuff.Crypto/Signatures/Schemes/Ed25519QuorumScheme.cs";
+    private const string Model = "src/HotStuff.Simulation/ModelSignatures.cs";
 
     internal static readonly Mutant[] Mutants =
     [
@@ -119,7 +119,7 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
             ["Authentic"]),
         new(
             "a certificate's bitmap has fewer signers than a quorum",
-            "src/crypto/HotStuff.Signatures/Schemes/SignerBitmap.cs",
+            "src/HotStuff.Crypto/Signatures/Schemes/SignerBitmap.cs",
             "return signers.Count == committee.Quorum ? signers : null;",
             "return signers;",
             ["forgeries ed25519"],

@@ -6,7 +6,7 @@ namespace HotStuff.Mutations.Tests;
 [Trait("Run", "long")]
 public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
-    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.Commands.cs";
+    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.Commands.cs";
     private const string Table = "src/HotStuff.StateMachine/Execution/ClientTable.cs";
 
     internal static readonly Mutant[] Mutants =

@@ -8,7 +8,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
 {
     private const string EpochEnding = "src/HotStuff.Consensus/Epochs/EpochEnding.cs";
     private const string Succession = "src/HotStuff.Consensus/Epochs/Succession.cs";
-    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.Epochs.cs";
+    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.Epochs.cs";
 
     private static readonly string[] Standstill = ["EventualCommit", "ViewSync", "SameState"];
 

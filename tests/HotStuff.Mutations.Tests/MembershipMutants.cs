@@ -83,5 +83,5 @@ internal static class MembershipMutants
     }
 
     private static Mutant Of(string name, string file, string original, string replaced) =>
-        new($"{Hunt}: {name}", $"src/HotStuff.Cluster/Members/Epochs/{file}.cs", original, replaced, [Hunt], [nameof(MembershipTests)]);
+        new($"{Hunt}: {name}", $"src/HotStuff.Cluster/Epochs/{file}.cs", original, replaced, [Hunt], [nameof(MembershipTests)]);
 }

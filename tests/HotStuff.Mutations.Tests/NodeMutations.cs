@@ -9,7 +9,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Journal = "src/HotStuff.Typed/Changes/Journal.cs";
 
     private static readonly Change OneApprovalInvites =
-        new("src/HotStuff.Cluster/Members/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
+        new("src/HotStuff.Cluster/Epochs/PendingDraft.cs", "approvers.Count < current.Committee.OneHonest", "approvers.Count < 1");
 
     internal static readonly Mutant[] Mutants =
     [
@@ -24,8 +24,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "the signatures of an epoch that has ended prove a checkpoint",
             [
-                new("src/crypto/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
-                new("src/crypto/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
+                new("src/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
+                new("src/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
                 new("src/HotStuff.Consensus/Epochs/EpochEnding.cs", "root.Epoch == setup.Committee.Epoch", "root.Epoch <= setup.Committee.Epoch"),
             ],
             ["member: old checkpoints"],
@@ -53,7 +53,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["OneHistory"]) { FirstSeed = 980 },
         new(
             "one replica's end certificate of a restore is enough",
-            "src/crypto/HotStuff.Crypto/History/ReplicaChoice.cs",
+            "src/HotStuff.Crypto/History/ReplicaChoice.cs",
             ">= committee.OneHonest",
             ">= 1",
             ["member: drill"],
@@ -68,9 +68,9 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one key may fill the consensus port",
             [
-                new("src/network/HotStuff.Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),
+                new("src/HotStuff.Cluster/Network/Connections/InboundConnection.cs", "gate.Inbound.LimitKeyOf(this);", ""),
                 new(
-                    "src/network/HotStuff.Network/Connections/PeerConnections.cs",
+                    "src/HotStuff.Cluster/Network/Connections/PeerConnections.cs",
                     "_connections.TryMakeRoom((open, _) => Eviction.OldestOfBusiestHost(open, other => other.RemoteAddress.Host));",
                     "if (Count >= MaxConnections) return secured.Stream!.DisposeAsync().AsTask();"),
             ],
@@ -81,8 +81,8 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "the notice of an invited key outlasts that key",
             [
                 OneApprovalInvites,
-                new("src/HotStuff.Cluster/Members/Epochs/Membership.cs", "Before(chain.Latest)];", "Before(chain.Latest), Next];"),
-                new("src/common/HotStuff.Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
+                new("src/HotStuff.Cluster/Epochs/Membership.cs", "Before(chain.Latest)];", "Before(chain.Latest), Next];"),
+                new("src/HotStuff.Crypto/Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
             ],
             ["member: notices"],
             ["Recovers"]) { FirstSeed = 747 },
@@ -95,7 +95,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["CutOff"]) { FirstSeed = 109 },
         new(
             "any process at a new validator's address lets its epoch begin",
-            "src/HotStuff.Cluster/Members/Epochs/EpochOperations.cs",
+            "src/HotStuff.Cluster/Epochs/EpochOperations.cs",
             "is { IsUp: true, Identity: { } proof } && epochs.Known.Authenticate(proof)?.PublicKey == joining.IdentityKey",
             "is not null",
             ["nodes: liars,reconfigure"],

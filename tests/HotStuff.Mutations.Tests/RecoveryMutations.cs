@@ -42,7 +42,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["VotesMonotone"]),
         new(
             "the signatures in a recollection are not verified",
-            "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.Recollections.cs",
+            "src/HotStuff.Crypto/Verification/MessageVerifier.Recollections.cs",
             ": signed ? null",
             ": true ? null",
             ["worlds chained"],

@@ -13,8 +13,8 @@ public sealed class RedundantRuleTests
     private const string MissingBlocks = "src/HotStuff.Consensus/Tree/MissingBlocks.cs";
     private const string ViewChange = "src/HotStuff.Consensus/Pacemaking/ViewChange.cs";
     private const string Tree = "src/HotStuff.Consensus/Tree/BlockTree.cs";
-    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.cs";
-    private const string Ed25519 = "src/crypto/HotStuff.Signatures/Schemes/Ed25519QuorumScheme.cs";
+    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.cs";
+    private const string Ed25519 = "src/HotStuff.Crypto/Signatures/Schemes/Ed25519QuorumScheme.cs";
 
     internal static readonly RedundantRule[] Rules =
     [

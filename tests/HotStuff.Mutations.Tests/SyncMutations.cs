@@ -6,7 +6,7 @@ namespace HotStuff.Mutations.Tests;
 [Trait("Run", "long")]
 public sealed class SyncMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
-    private const string CatchUp = "src/storage/HotStuff.Sync/CatchUp.cs";
+    private const string CatchUp = "src/HotStuff.Storage/Sync/CatchUp.cs";
 
     internal static readonly Mutant[] Mutants =
     [

@@ -6,7 +6,7 @@ namespace HotStuff.Mutations.Tests;
 [Trait("Run", "long")]
 public sealed class VerificationMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
-    private const string Verifier = "src/crypto/HotStuff.Crypto/Verification/MessageVerifier.cs";
+    private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.cs";
 
     internal static readonly Mutant[] Mutants =
     [

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { extname } from 'node:path';
 
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' };
-const FILES = new URL('../../src/operations/HotStuff.Web/Page/', import.meta.url);
+const FILES = new URL('../../src/HotStuff.Hosting/Web/Page/', import.meta.url);
 const TICK = 100;
 const MOST = 64;
 const TIMEOUT = 500;

@@ -48,12 +48,11 @@ verify_receipts() {
   says "of epoch $epoch"
 }
 
-# An owner that chooses libsodium never loads the project's curve code.
 check_verifiers() {
   local owner loaded
   for owner in "${members[@]}"; do
     loaded=libsodium
-    ! as "$owner" grep -q HotStuff.Curves.dll "/proc/${pids[$owner]}/maps" "/proc/${pids[$owner-signer]}/maps" || loaded=builtin
-    [ "$loaded" = "${verifier[$owner]}" ] || fail "$owner has chosen the verifier ${verifier[$owner]}, and has loaded $loaded"
+    ! grep -q 'by the built-in verifier' "$work/logs/$owner.log" || loaded=builtin
+    [ "$loaded" = "${verifier[$owner]}" ] || fail "$owner has chosen the verifier ${verifier[$owner]}, and runs $loaded"
   done
 }

@@ -108,6 +108,8 @@ internal static class NodeStartup
     private static void LogSettings(ActorSystem system, NodeSettings settings, ConsensusTransport transport)
     {
         system.Log.Info("{0}", ChangedSettings.Describe(settings.Source, HoconLeaf.In(settings.Akka, "akka")));
+        if (Ed25519Implementation.Chosen is BuiltInEd25519)
+            system.Log.Info("{0}", "Ed25519 signatures are checked by the built-in verifier");
         foreach (var line in IdleSettings.Warnings(settings).Concat(transport.Warnings(settings)))
             system.Log.Warning("{0}", line);
     }

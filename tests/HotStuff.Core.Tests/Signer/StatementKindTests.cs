@@ -12,7 +12,7 @@ public sealed partial class StatementKindTests
     [Fact]
     public void A_signer_process_knows_everything_that_replicas_sign()
     {
-        string[] files = ["src/HotStuff.Consensus/Encoding/SignedBytes.cs", "src/network/HotStuff.ClientProtocol/Wire/ConnectionStatements.cs"];
+        string[] files = ["src/HotStuff.Consensus/Encoding/SignedBytes.cs", "src/HotStuff.Client/ClientProtocol/Wire/ConnectionStatements.cs"];
         var signed = files.SelectMany(file => Tag().Matches(Checkout.Read(file)))
             .Select(match => match.Groups["tag"].Value);
 

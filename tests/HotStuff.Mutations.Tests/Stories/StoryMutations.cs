@@ -9,9 +9,9 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
 {
     internal const string Hunt = "stories";
 
-    private const string Replica = "src/crypto/HotStuff.Crypto/History/ReplicaChoice.cs";
-    private const string Restore = "src/crypto/HotStuff.Crypto/History/RestoreChoice.cs";
-    private const string Offline = "src/operations/HotStuff.Offline/Restore/";
+    private const string Replica = "src/HotStuff.Crypto/History/ReplicaChoice.cs";
+    private const string Restore = "src/HotStuff.Crypto/History/RestoreChoice.cs";
+    private const string Offline = "src/HotStuff.Hosting/Offline/Restore/";
 
     internal static readonly Mutant[] Mutants =
     [

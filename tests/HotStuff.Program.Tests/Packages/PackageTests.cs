@@ -14,7 +14,6 @@ public sealed partial class PackageTests(PackageFolder folder)
     {
         var libraries = Checkout.Projects.Keys
             .Except(["HotStuff.Host", "HotStuff.CommandLine", "HotStuff.Laboratory", "HotStuff.Analyzers"])
-            .Select(library => library == "HotStuff.StateStore" ? "HotStuff.States" : library)
             .Append("hotstuff")
             .Concat(PlatformPackages().Values)
             .Append("HotStuff.Templates");

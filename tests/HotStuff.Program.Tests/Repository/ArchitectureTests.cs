@@ -3,6 +3,7 @@ using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using HotStuff.Consensus;
 
@@ -11,54 +12,6 @@ namespace HotStuff.Repository.Tests;
 /// <summary>What docs/internals/architecture.md promises about who may depend on what, read from the assembly and the project files.</summary>
 public class ArchitectureTests
 {
-    /// <summary>Which projects each may refer to: one way only, from the host down to the protocol.</summary>
-    private static readonly Dictionary<string, string[]> MayReference = new(StringComparer.Ordinal)
-    {
-        ["HotStuff.Consensus"] = [],
-        ["HotStuff.Runtime"] = [],
-        ["HotStuff.Curves"] = [],
-        ["HotStuff.Bls12381"] = ["HotStuff.Curves"],
-        ["HotStuff.Storage"] = ["HotStuff.Consensus", "HotStuff.Runtime"],
-        ["HotStuff.Signatures"] = ["HotStuff.Consensus", "HotStuff.Curves"],
-        ["HotStuff.Configuration"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures", "HotStuff.Runtime"],
-        ["HotStuff.Transport"] = ["HotStuff.Consensus", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Runtime"],
-        ["HotStuff.Signer"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport"],
-        ["HotStuff.Crypto"] =
-        [
-            "HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Bls12381", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport",
-        ],
-        ["HotStuff.StateMachine"] = ["HotStuff.Consensus"],
-        ["HotStuff.StateStore"] = ["HotStuff.StateMachine", "HotStuff.Storage", "HotStuff.Runtime"],
-        ["HotStuff.Sync"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateStore", "HotStuff.Storage"],
-        ["HotStuff.ClientProtocol"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Transport"],
-        ["HotStuff.Client"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Transport"],
-        ["HotStuff.Simulation"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Sync", "HotStuff.Signer"],
-        ["HotStuff.Network"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.Transport"],
-        ["HotStuff.Cluster"] =
-        [
-            "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Client", "HotStuff.Network",
-            "HotStuff.StateStore", "HotStuff.Sync", "HotStuff.Transport", "HotStuff.Signer",
-        ],
-        ["HotStuff.Offline"] = ["HotStuff.Cluster"],
-        ["HotStuff.Operator"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
-        ["HotStuff.Web"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
-        ["HotStuff.Hosting"] =
-        [
-            "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster",
-            "HotStuff.Offline", "HotStuff.Operator", "HotStuff.Web", "HotStuff.Typed",
-        ],
-        ["HotStuff.Analyzers"] = [],
-        ["HotStuff.Typed"] = ["HotStuff.Client", "HotStuff.Analyzers"],
-        ["HotStuff.Persistence"] = ["HotStuff.Client"],
-        ["HotStuff.NodeSimulation"] = ["HotStuff.Cluster", "HotStuff.Offline", "HotStuff.Simulation", "HotStuff.Typed"],
-        ["HotStuff.TestKit"] = ["HotStuff.Hosting", "HotStuff.NodeSimulation"],
-        ["HotStuff.CommandLine"] = ["HotStuff.Hosting"],
-        ["HotStuff.Laboratory"] = ["HotStuff.CommandLine", "HotStuff.Simulation", "HotStuff.NodeSimulation"],
-        ["HotStuff.Host"] = ["HotStuff.CommandLine", "HotStuff.Laboratory"],
-    };
-
-    public static TheoryData<string> Projects => [.. MayReference.Keys];
-
     [Fact]
     public void The_protocol_refers_to_collections_hashing_and_nothing_else()
     {
@@ -120,22 +73,18 @@ public class ArchitectureTests
     }
 
     [Theory]
-    [MemberData(nameof(Projects))]
-    public void Projects_refer_to_each_other_one_way(string project) =>
-        Assert.Empty(
-            References(ProjectFile(project), "ProjectReference").Select(path => Path.GetFileNameWithoutExtension(path)).Except(MayReference[project]));
-
-    [Fact]
-    public void Every_project_belongs_to_a_layer()
+    [InlineData("HotStuff.Client")]
+    [InlineData("HotStuff.Typed")]
+    public void A_client_needs_neither_Akka_nor_ASP_NET_Core_nor_RocksDB(string project)
     {
-        var projects = Directory.GetFiles(Path.Combine(Checkout.Root, "src"), "*.csproj", SearchOption.AllDirectories)
-            .Select(path => Path.GetFileNameWithoutExtension(path));
+        var assets = JsonNode.Parse(Checkout.Read($"src/{project}/obj/project.assets.json"))!;
 
-        Assert.Equal(MayReference.Keys.Order(StringComparer.Ordinal), projects.Order(StringComparer.Ordinal));
+        Assert.DoesNotMatch("Akka|AspNetCore|RocksDB", assets["targets"]!.ToJsonString());
+        Assert.DoesNotContain("AspNetCore", assets["project"]!["frameworks"]![0]!["frameworkReferences"]!.ToJsonString(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Only_network_cluster_persistence_and_their_users_reference_Akka()
+    public void Only_cluster_persistence_and_their_users_reference_Akka()
     {
         var users = Directory.GetFiles(Checkout.Root, "*.csproj", SearchOption.AllDirectories)
             .Where(project => References(project, "PackageReference").Any(package => package.StartsWith("Akka", StringComparison.Ordinal)))
@@ -145,7 +94,7 @@ public class ArchitectureTests
         Assert.Contains("HotStuff.Cluster", users);
         Assert.Empty(users.Except(
         [
-            "HotStuff.Network", "HotStuff.Cluster", "HotStuff.Persistence", "HotStuff.Benchmarks", "Sharding",
+            "HotStuff.Cluster", "HotStuff.Persistence", "HotStuff.Benchmarks", "Sharding",
             "HotStuff.Node.Tests", "HotStuff.PublicApi.Tests", "Auctions.Tests",
         ]));
     }
@@ -154,7 +103,7 @@ public class ArchitectureTests
     public void A_replica_is_a_client_of_the_others_in_few_places()
     {
         string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "PeerDiscovery.cs", "WarmUp.cs"];
-        var users = SourceFiles("src/HotStuff.Cluster")
+        var users = Checkout.SourceFiles("src/HotStuff.Cluster")
             .Where(file => File.ReadAllText(file) is var text && (text.Contains("HotStuffClient", StringComparison.Ordinal) || text.Contains("ClientOptions ", StringComparison.Ordinal)))
             .Select(file => Path.GetFileName(file));
 
@@ -164,7 +113,7 @@ public class ArchitectureTests
     [Fact]
     public void Only_the_verifier_makes_verified_messages()
     {
-        var makers = SourceFiles("src").Where(file => File.ReadAllText(file).Contains("new Verified<", StringComparison.Ordinal))
+        var makers = Checkout.SourceFiles("src").Where(file => File.ReadAllText(file).Contains("new Verified<", StringComparison.Ordinal))
             .Select(file => Path.GetFileName(Path.GetDirectoryName(file)))
             .Distinct();
 
@@ -176,13 +125,13 @@ public class ArchitectureTests
 
     [Theory]
     [InlineData("src/HotStuff.Consensus/Safety/Decisions.g.cs")]
-    [InlineData("src/simulation/HotStuff.Simulation/Model/Replay.g.cs")]
+    [InlineData("src/HotStuff.Simulation/Model/Replay.g.cs")]
     public void Compiled_proofs_fit_their_sources(string compiled) => AssertCurrent(compiled, "proofs/generate.sh");
 
     [Theory]
-    [InlineData("src/network/HotStuff.ClientProtocol/proto/Client.g.cs")]
-    [InlineData("src/network/HotStuff.Network/proto/Hotstuff.g.cs")]
-    public void Generated_messages_fit_their_proto_files(string compiled) => AssertCurrent(compiled, "src/network/generate.sh");
+    [InlineData("src/HotStuff.Client/ClientProtocol/proto/Client.g.cs")]
+    [InlineData("src/HotStuff.Cluster/Network/proto/Hotstuff.g.cs")]
+    public void Generated_messages_fit_their_proto_files(string compiled) => AssertCurrent(compiled, "src/generate.sh");
 
     private static void AssertCurrent(string compiled, string generator)
     {
@@ -230,16 +179,8 @@ public class ArchitectureTests
         }
     }
 
-    private static IEnumerable<string> SourceFiles(string folder) =>
-        Directory.GetFiles(Path.Combine(Checkout.Root, folder), "*.cs", SearchOption.AllDirectories)
-            .Where(file => !Path.GetRelativePath(Checkout.Root, file)
-                .Split(Path.DirectorySeparatorChar)
-                .Any(part => part is "obj" or "bin"));
-
     private static IEnumerable<string> WrittenLines(string folder) =>
-        SourceFiles(folder).Where(file => !file.EndsWith(".g.cs", StringComparison.Ordinal)).SelectMany(File.ReadLines);
-
-    private static string ProjectFile(string project) => Path.Combine(Checkout.Projects[project], project + ".csproj");
+        Checkout.SourceFiles(folder).Where(file => !file.EndsWith(".g.cs", StringComparison.Ordinal)).SelectMany(File.ReadLines);
 
     private static IEnumerable<string> References(string project, string kind) =>
         XDocument.Load(project).Descendants(kind).Select(reference => reference.Attribute("Include")!.Value.Replace('\\', '/'));

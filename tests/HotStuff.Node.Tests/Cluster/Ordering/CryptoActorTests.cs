@@ -12,7 +12,7 @@ public sealed class CryptoActorTests : ActorTests
 {
     private const string FairMailbox = """
         fair {
-          mailbox-type = "HotStuff.Cluster.ConsensusMailbox, HotStuff.Network"
+          mailbox-type = "HotStuff.Cluster.ConsensusMailbox, HotStuff.Cluster"
           max-peer-messages = 1000
           max-peer-bytes = 100000000
           max-client-messages = 1

@@ -27,7 +27,7 @@ public sealed class HeadlineTests
     [Fact]
     public void The_typed_service_is_the_counter_sample()
     {
-        var copy = Checkout.Read("src/simulation/HotStuff.Laboratory/Measuring/Load/Counter.cs")
+        var copy = Checkout.Read("src/HotStuff.Laboratory/Measuring/Load/Counter.cs")
             .Replace("internal sealed", "public sealed", StringComparison.Ordinal)
             .Split('\n')
             .Where(line => !line.StartsWith("///", StringComparison.Ordinal))
